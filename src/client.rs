@@ -23,7 +23,7 @@ use lanradio_sys::random::{self, RandomError};
 use lanradio_sys::terminal::sanitize;
 
 /// A command's connection to the nodes, and to its user.
-pub(crate) struct Client<'a> {
+pub(crate) struct CommandClient<'a> {
     pub(crate) session: &'a mut Session,
     pub(crate) console: &'a mut dyn Console,
     /// The site's nodes, the best first. They are kept once found, so that a rule goes to the node that has just received its sound.
@@ -63,9 +63,9 @@ enum Recipient {
     AnyNode,
 }
 
-impl<'a> Client<'a> {
-    pub(crate) fn new(session: &'a mut Session, console: &'a mut dyn Console) -> Client<'a> {
-        Client {
+impl<'a> CommandClient<'a> {
+    pub(crate) fn new(session: &'a mut Session, console: &'a mut dyn Console) -> CommandClient<'a> {
+        CommandClient {
             session,
             console,
             nodes: Vec::new(),

@@ -24,10 +24,10 @@ mod timetable;
 use std::time::Duration;
 
 use crate::api::endpoint::Timeout;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::output::writer::OutputConfig;
 use crate::site::commands::survey::Survey;
@@ -44,7 +44,7 @@ const MEMBERSHIP_REMEDY: &str = "try another --interface or --group; if the erro
 /// # Errors
 /// If a basic resource such as a thread is unavailable. An unusable interface or group is a finding, not an error.
 pub fn run(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     output: &OutputConfig,
     duration: Duration,
@@ -75,7 +75,7 @@ pub fn run(
             let own = session.system.sockets.local_addr().ip();
             rooms.report(&mut findings);
             network::judge(&probe, &rooms, &session, &mut findings);
-            let client = &mut Client::new(&mut session, console);
+            let client = &mut CommandClient::new(&mut session, console);
             let survey = Survey::take(client, Timeout::Ordinary);
             site::judge(&survey, &probe, client.session, &mut findings);
             timetable::judge(client, &mut findings);

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::outgoing::Outgoing;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::sources::voice::{Speech, Voice};
 pub(crate) use cancel::cancel;
@@ -30,7 +30,7 @@ const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(3);
 /// # Errors
 /// If the voice cannot be read, a room is unknown, the announcement is cancelled, or a room that matters does not play it.
 pub(crate) fn run(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     address: &Address,
     (speech, open): (&Speech, impl Fn() -> Result<Voice, AppError>),

@@ -21,7 +21,7 @@ use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
 use crate::api::http::arguments::{check_query, fields_of};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json, refused};
 use crate::sources::upload::receiving::refuse;
 use crate::sources::upload::uploads::{Place, Progress, Upload};
@@ -74,7 +74,7 @@ struct AnnounceQuery {
 
 /// `POST /api/v1/announce`, or `PUT`. Responds as soon as the station or the chosen rooms have the announcement.
 async fn announce(
-    client: Client,
+    client: RouteClient,
     Query(query): Query<AnnounceQuery>,
     Query(parameters): Query<Vec<(String, String)>>,
     uri: Uri,
@@ -101,7 +101,7 @@ async fn announce(
 
 /// Receives a recording, and hands it to the node. Returns the receiver of its progress.
 async fn accept(
-    client: &Client,
+    client: &RouteClient,
     query: &AnnounceQuery,
     parameters: Vec<(String, String)>,
     headers: &HeaderMap,

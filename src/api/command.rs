@@ -17,7 +17,7 @@ use super::endpoint::{Endpoint, Form, Timeout};
 use super::error::RequestError;
 use super::http::arguments::fields_of;
 use super::http::body::MAX_COMMAND_BYTES;
-use super::http::client::Client;
+use super::http::client::RouteClient;
 use super::http::response::HttpResult;
 use super::request::{Call, Request};
 pub(crate) use route::{Received, Route, router};
@@ -86,7 +86,7 @@ pub(crate) enum Ignored {
 
 /// What a handler needs besides the body. `R` is the command's request.
 pub(crate) struct Context<R> {
-    pub(crate) client: Client,
+    pub(crate) client: RouteClient,
     /// Identifies the command across retries.
     pub(crate) number: u64,
     /// The station that the path names, as it is written there.

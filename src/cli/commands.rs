@@ -10,7 +10,7 @@ use super::args::{
     SetupArgs, StatusArgs, VolumeArgs,
 };
 use super::io::{print, with_client};
-use super::node::{self, common_config};
+use super::node::{self, network_config};
 use super::saved::{PlaylistArgs, RadioArgs};
 use super::settings::Source;
 use super::site::{RoomsArgs, SiteArgs, TuneArgs};
@@ -18,7 +18,7 @@ use super::timetable::AlarmArgs;
 use super::values;
 use super::{examples, qr, saved, setup, site, timetable, tree};
 use crate::announce::commands as announce;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::discovery::{describe, stations};
 use crate::doctor::{self, devices};
@@ -28,7 +28,7 @@ use crate::key::key_file::{self, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::library::commands as library;
 use crate::library::routes::SearchQuery;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::{Station, Target};
 use crate::runtime::commands::send::Place;
 use crate::runtime::commands::{bridge, relay};
@@ -236,7 +236,7 @@ pub(super) fn run(
     verbose: bool,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let config = &common_config(command.common());
+    let config = &network_config(command.common());
     let connect =
         |console: &mut dyn Console| Session::begin(config, &target()?, Join::CONTROL, console);
     let change =
@@ -253,7 +253,7 @@ pub(super) fn run(
             console,
         ),
         Command::Bridge(args) => {
-            let config = CommonConfig {
+            let config = NetworkConfig {
                 group: args.carried.unwrap_or(config.group),
                 ..config.clone()
             };
@@ -390,7 +390,11 @@ fn place(args: &AddArgs, source: &dyn Fn(&str) -> Source) -> Place {
     }
 }
 
-fn status(client: &mut Client<'_>, args: &StatusArgs, verbose: bool) -> Result<(), AppError> {
+fn status(
+    client: &mut CommandClient<'_>,
+    args: &StatusArgs,
+    verbose: bool,
+) -> Result<(), AppError> {
     let form = match (args.json, verbose) {
         (true, _) => Form::Json,
         (false, true) => Form::AllFigures,

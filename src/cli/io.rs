@@ -2,7 +2,7 @@
 
 use std::io::{IsTerminal, Write};
 
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
@@ -12,10 +12,10 @@ use lanradio_sys::standard_error;
 pub(super) fn with_client(
     console: &mut dyn Console,
     connect: impl FnOnce(&mut dyn Console) -> Result<Session, AppError>,
-    command: impl FnOnce(&mut Client<'_>) -> Result<(), AppError>,
+    command: impl FnOnce(&mut CommandClient<'_>) -> Result<(), AppError>,
 ) -> Result<(), AppError> {
     let mut session = connect(console)?;
-    command(&mut Client::new(&mut session, console))
+    command(&mut CommandClient::new(&mut session, console))
 }
 
 /// Writes to standard output. A closed pipe is not an error, but a full disk is.

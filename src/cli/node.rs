@@ -16,7 +16,7 @@ use crate::api::remotes::{Control, Remotes, ServerAt};
 use crate::console::Console;
 use crate::error::AppError;
 use crate::library::offer::{LibraryOptions, Offer};
-use crate::network::session::CommonConfig;
+use crate::network::session::NetworkConfig;
 use crate::network::target::Target;
 use crate::output::room::VolumeSettings;
 use crate::runtime::commands::listen;
@@ -109,7 +109,7 @@ pub(super) fn announce(
     );
     let chimes = args.chime;
     if let Some(address) = args.address(source("everywhere") > source("room")) {
-        let network = common_config(&args.common);
+        let network = network_config(&args.common);
         let open = || Voice::open(&speech, chimes, encoding(&args.encoder));
         return announce::run(&network, &target()?, &address, (&speech, open), console);
     }
@@ -140,7 +140,7 @@ pub(super) fn listen(
         ..site_options(&args.remotes, &args.residence, source)
     };
     let settings = listen::Settings {
-        network: common_config(&args.common),
+        network: network_config(&args.common),
         output: args.output.clone(),
         volume: VolumeSettings {
             percent: args.volume,
@@ -169,8 +169,8 @@ pub(super) fn listen(
 }
 
 /// The configuration that all commands share.
-pub(super) fn common_config(args: &CommonArgs) -> CommonConfig {
-    CommonConfig {
+pub(super) fn network_config(args: &CommonArgs) -> NetworkConfig {
+    NetworkConfig {
         group: args.group,
         interface: args.interface.clone(),
         ttl: args.ttl,
@@ -243,7 +243,7 @@ fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
 fn send_settings(task: Task, encoder: &EncoderArgs, common: &CommonArgs) -> send::Settings {
     send::Settings {
         task,
-        network: common_config(common),
+        network: network_config(common),
         encoding: encoding(encoder),
         buffer: match common.buffer {
             Some(Buffer::Fixed(buffer)) => buffer,

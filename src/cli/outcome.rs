@@ -6,12 +6,12 @@ use std::cell::OnceCell;
 
 use super::commands::{self, Command};
 use super::io::print;
-use super::node::common_config;
+use super::node::network_config;
 use super::settings::Source;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::{Console, NoConsole};
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::site::commands::fetch;
 use crate::timetable::commands::status::{idle_advice, idle_status};
@@ -81,15 +81,15 @@ fn needs_music(command: &Command) -> bool {
 
 /// Returns advice if the site has rooms online. For `status`, it also prints the site's state.
 fn explain_silence(command: &Command, target: &Target) -> Result<Option<String>, AppError> {
-    let config = CommonConfig {
+    let config = NetworkConfig {
         events: None,
-        ..common_config(command.common())
+        ..network_config(command.common())
     };
     let console = &mut NoConsole;
     let Ok(mut session) = Session::begin(&config, target, Join::CONTROL, console) else {
         return Ok(None);
     };
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     let report = fetch(client).ok().flatten().unwrap_or_default();
     if let Command::Status(args) = command {
         print(&idle_status(client, &report, args.json))?;

@@ -8,7 +8,7 @@ use super::args::{CommonArgs, Format};
 use super::examples::examples;
 use super::io::print;
 use super::settings::Sources;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::library::request::{Choice, EnqueueBody, When};
 use crate::saved::commands as saved;
@@ -205,7 +205,7 @@ pub(super) struct Placement {
 pub(super) fn playlist(
     args: &PlaylistArgs,
     source: Sources<'_>,
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
 ) -> Result<(), AppError> {
     let Some(action) = &args.action else {
         return print(&saved::playlists(client, args.format.json)?);
@@ -263,7 +263,7 @@ pub(super) fn playlist(
 pub(super) fn radio(
     args: &RadioArgs,
     source: Sources<'_>,
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
 ) -> Result<(), AppError> {
     match &args.action {
         None => print(&saved::radios(client, args.format.json)?),
@@ -294,7 +294,7 @@ pub(super) fn radio(
     }
 }
 
-fn remove(removal: &Removal, client: &mut Client<'_>) -> Result<(), AppError> {
+fn remove(removal: &Removal, client: &mut CommandClient<'_>) -> Result<(), AppError> {
     let name = &removal.playlist;
     if removal.positions.is_empty() {
         let command = DeletePlaylist { name: name.clone() };

@@ -7,12 +7,12 @@ use clap::{Arg, CommandFactory, FromArgMatches};
 use super::args::{CommonArgs, SetupArgs};
 use super::commands::Cli;
 use super::io::print;
-use super::node::common_config;
+use super::node::network_config;
 use super::settings::{Settings, Source};
 use super::{qr, settings_files};
 use crate::error::AppError;
 use crate::key::key_file;
-use crate::network::session::CommonConfig;
+use crate::network::session::NetworkConfig;
 use crate::setup::{self, Answers, KeySource, ServiceConfig};
 use lanradio_sys::system::files::settings_folders;
 
@@ -31,9 +31,9 @@ pub(super) fn run(args: &SetupArgs, source: &dyn Fn(&str) -> Source) -> Result<(
     let system_file = files.into_iter().find(|(path, _)| *path == settings_path);
     let service = service_args(system_file.as_slice(), source)?;
     let config = ServiceConfig {
-        network: CommonConfig {
+        network: NetworkConfig {
             events: None,
-            ..common_config(&service)
+            ..network_config(&service)
         },
         key: match service.key_file {
             Some(path) => KeySource::Setting(path),

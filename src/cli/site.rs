@@ -9,7 +9,7 @@ use super::examples::examples;
 use super::io::{print, with_client};
 use super::room_settings::SettingAction;
 use super::values;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::network::session::Session;
@@ -210,7 +210,10 @@ pub(super) enum Guests {
 pub(super) struct NewName(Option<String>);
 
 /// Runs an action of `rooms`.
-pub(super) fn edit_room(action: &RoomsAction, client: &mut Client<'_>) -> Result<(), AppError> {
+pub(super) fn edit_room(
+    action: &RoomsAction,
+    client: &mut CommandClient<'_>,
+) -> Result<(), AppError> {
     match action {
         RoomsAction::Rename { room, new_name } => {
             let command = RenameRoom {

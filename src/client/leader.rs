@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::find::{find_leader, find_nodes};
-use super::{Client, ClientError, Recipient, Request, Response};
+use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::error::{AppError, BEHIND_BRIDGE};
@@ -24,7 +24,7 @@ const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
 /// The path that cancels announcements. Leaders of the first two releases respond to it with 404.
 const CANCEL: &str = "/api/v1/announce/cancel";
 
-impl Client<'_> {
+impl CommandClient<'_> {
     /// Asks the leader once. Returns `None` if Ctrl-C came before a station was heard.
     ///
     /// # Errors
@@ -59,7 +59,7 @@ impl Client<'_> {
     /// Sends a command to the station.
     ///
     /// # Errors
-    /// As for [`Client::ask_station`].
+    /// As for [`CommandClient::ask_station`].
     pub(crate) fn command_station<C: Command>(
         &mut self,
         command: &C,

@@ -6,14 +6,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::find::find_nodes;
-use super::{Client, ClientError, Recipient, Request, Response};
+use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::error::AppError;
 use crate::network::http_client::FetchError;
 use lanradio_sys::terminal::sanitize;
 
-impl Client<'_> {
+impl CommandClient<'_> {
     /// Asks any node of the site.
     ///
     /// # Errors
@@ -29,7 +29,7 @@ impl Client<'_> {
     /// Asks any node of the site, and parses its response.
     ///
     /// # Errors
-    /// As for [`Client::ask_site`], and if the response cannot be parsed.
+    /// As for [`CommandClient::ask_site`], and if the response cannot be parsed.
     pub(crate) fn call<I: Serialize, R: DeserializeOwned>(
         &mut self,
         endpoint: Endpoint<I, R>,
@@ -41,7 +41,7 @@ impl Client<'_> {
     /// Sends a command to any node of the site, and parses its response.
     ///
     /// # Errors
-    /// As for [`Client::call`].
+    /// As for [`CommandClient::call`].
     pub(crate) fn command<C: Command<Response: DeserializeOwned>>(
         &mut self,
         command: &C,
@@ -70,7 +70,7 @@ impl Client<'_> {
     /// Sends a file to any node of the site, and parses its response.
     ///
     /// # Errors
-    /// As for [`Client::call`].
+    /// As for [`CommandClient::call`].
     pub(crate) fn upload<I: Serialize, R: DeserializeOwned>(
         &mut self,
         endpoint: Endpoint<I, R>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::client::find::find_leader;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
@@ -26,7 +26,7 @@ const MAX_COUNTER: u32 = (1 << (63 - FRAME_BITS)) - 1;
 /// # Errors
 /// If the interface or the sockets cannot be used.
 pub fn of(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::monitor::table::columns;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
@@ -18,7 +18,7 @@ use lanradio_wire::directory::Listing;
 /// # Errors
 /// If the interface or the sockets cannot be used.
 pub fn run(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     as_json: bool,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {

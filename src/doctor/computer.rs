@@ -2,7 +2,7 @@
 
 use super::finding::Findings;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::sources::upload::spool::Spool;
 use lanradio_core::station::multicast_health::Link;
 use lanradio_sys::clock::{Clock, HARDWARE_CLOCK_TOLERANCE_S, Trust};
@@ -14,7 +14,7 @@ use lanradio_wire::site::time::Source;
 /// The size of a typical uploaded song.
 const SONG_BYTES: u64 = 16 << 20;
 
-pub(super) fn interfaces(config: &CommonConfig, findings: &mut Findings) -> Result<(), AppError> {
+pub(super) fn interfaces(config: &NetworkConfig, findings: &mut Findings) -> Result<(), AppError> {
     const CHECK: &str = "interface";
     let group = config.group.ip();
     let is_chosen = config.interface.is_some();

@@ -2,7 +2,7 @@
 
 use super::finding::Findings;
 use crate::api::endpoint::Timeout;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::timetable::clock_words::{difference, origin};
 use crate::timetable::report::Report;
 use crate::timetable::routes::{Period, SCHEDULE};
@@ -12,7 +12,7 @@ use lanradio_wire::site::time::Source;
 const CHECK: &str = "timetable";
 
 /// Reports where the site's time comes from, if the site has rules.
-pub(super) fn judge(client: &mut Client<'_>, findings: &mut Findings) {
+pub(super) fn judge(client: &mut CommandClient<'_>, findings: &mut Findings) {
     // The network checks have already reported any node that does not answer.
     let report = client.call(SCHEDULE.within(Timeout::Ordinary), &Period::default());
     let Some(Report { clock, .. }) = report.ok().filter(|report| !report.rules.is_empty()) else {

@@ -2,8 +2,8 @@
 
 use super::documents::{Song, Source, Summary};
 use super::routes::{GENRES, Paging, RESCAN, Rescan, SEARCH, SUMMARY, SearchQuery, YEARS};
-use crate::client::Client;
 use crate::client::ClientError;
+use crate::client::CommandClient;
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::monitor::table::columns;
@@ -20,7 +20,7 @@ const WHOLE_LIST: Paging = Paging {
 /// # Errors
 /// If no node answers.
 pub(crate) fn search(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     query: &SearchQuery,
     as_json: bool,
 ) -> Result<String, AppError> {
@@ -46,7 +46,7 @@ pub(crate) fn search(
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn show(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn show(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client.ask_site(SUMMARY, &()).map_err(with_library_advice)?;
     Ok(if as_json {
         response.verbatim()
@@ -59,7 +59,7 @@ pub(crate) fn show(client: &mut Client<'_>, as_json: bool) -> Result<String, App
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn genres(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn genres(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client
         .ask_site(GENRES, &WHOLE_LIST)
         .map_err(with_library_advice)?;
@@ -78,7 +78,7 @@ pub(crate) fn genres(client: &mut Client<'_>, as_json: bool) -> Result<String, A
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn years(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn years(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client
         .ask_site(YEARS, &WHOLE_LIST)
         .map_err(with_library_advice)?;
@@ -97,7 +97,7 @@ pub(crate) fn years(client: &mut Client<'_>, as_json: bool) -> Result<String, Ap
 ///
 /// # Errors
 /// If no node answers, or this computer is a guest.
-pub(crate) fn rescan(client: &mut Client<'_>, forget: bool) -> Result<(), AppError> {
+pub(crate) fn rescan(client: &mut CommandClient<'_>, forget: bool) -> Result<(), AppError> {
     client
         .ask_site(RESCAN, &Rescan { forget })
         .map_err(with_library_advice)?;

@@ -29,7 +29,7 @@ use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_request, fields_of};
 use crate::api::http::body;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json, refused};
 use crate::api::request::Done;
 #[cfg(test)]
@@ -201,7 +201,7 @@ pub(crate) struct Rescan {
 }
 
 /// Only staff see where the folders are on their computers.
-async fn summary(LocalLibrary(library): LocalLibrary, client: Client) -> Response {
+async fn summary(LocalLibrary(library): LocalLibrary, client: RouteClient) -> Response {
     let is_staff = client.is_staff().await.unwrap_or(false);
     let snapshot = library.snapshot();
     let mut volumes: Vec<_> = snapshot.volumes.values().collect();
@@ -376,7 +376,7 @@ async fn folders(
 
 async fn rescan(
     LocalLibrary(library): LocalLibrary,
-    client: Client,
+    client: RouteClient,
     uri: Uri,
     body: Body,
 ) -> HttpResult {

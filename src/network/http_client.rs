@@ -142,7 +142,7 @@ impl Fetcher {
     /// # Errors
     /// If the thread cannot be spawned.
     pub fn start(
-        mut client: Client,
+        mut client: HttpClient,
         waker: Waker,
         bytes_per_second: u32,
     ) -> Result<(Fetcher, Receiver<Fetched>), thread::ThreadError> {
@@ -192,16 +192,16 @@ pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
 
 /// A node's client, which connects from the station's ports, and signs its requests if there is a passphrase.
 #[derive(Debug, Default)]
-pub struct Client {
+pub struct HttpClient {
     passphrase: Option<Passphrase>,
     /// The address and nonce of the server that answered last, and when the nonce was fetched.
     nonce: Option<(SocketAddr, u128, Instant)>,
 }
 
-impl Client {
+impl HttpClient {
     /// Creates a client. With a passphrase, it signs its requests and accepts only signed responses.
-    pub fn new(passphrase: Option<Passphrase>) -> Client {
-        Client {
+    pub fn new(passphrase: Option<Passphrase>) -> HttpClient {
+        HttpClient {
             passphrase,
             nonce: None,
         }

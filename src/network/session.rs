@@ -19,7 +19,7 @@ use std::time::Duration;
 use super::target::Target;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::http_client::{Client, FetchError, Home, Job};
+use crate::network::http_client::{FetchError, Home, HttpClient, Job};
 use crate::network::search::Search;
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
@@ -42,7 +42,7 @@ pub use system::{Left, Moved};
 
 /// The settings that every command accepts.
 #[derive(Clone, Debug)]
-pub struct CommonConfig {
+pub struct NetworkConfig {
     /// Multicast group and media port.
     pub group: SocketAddr,
     /// The interface's name or address. `None` selects it by route.
@@ -78,7 +78,7 @@ pub struct Session<P = System> {
     /// The user chose the loopback interface, so no other computer may reach this node.
     pub is_loopback_only: bool,
     /// The user's network settings.
-    pub config: CommonConfig,
+    pub config: NetworkConfig,
     /// The user's choice of station.
     pub target: Target,
     /// Authenticates all datagrams if there is a passphrase.
@@ -122,12 +122,12 @@ fn no_network_warning(group: IpAddr) -> String {
 }
 
 /// Returns `config` with the group that is tried first for `target`.
-fn with_first_group(config: &CommonConfig, target: &Target) -> CommonConfig {
+fn with_first_group(config: &NetworkConfig, target: &Target) -> NetworkConfig {
     let named = target
         .station
         .name()
         .map(|name| Directory::new(config.group).group_for(name));
-    CommonConfig {
+    NetworkConfig {
         group: named.unwrap_or(config.group),
         ..config.clone()
     }
@@ -139,7 +139,7 @@ impl Session {
     /// # Errors
     /// If there is no usable interface, or the sockets or the event file cannot be opened.
     pub fn begin(
-        config: &CommonConfig,
+        config: &NetworkConfig,
         target: &Target,
         join: Join,
         console: &mut dyn Console,
@@ -154,7 +154,7 @@ impl Session {
     /// # Errors
     /// As for [`Session::begin`], and if no network appears in time.
     pub fn await_network(
-        config: &CommonConfig,
+        config: &NetworkConfig,
         target: &Target,
         timeout: Option<Duration>,
         console: &mut dyn Console,
@@ -190,7 +190,7 @@ impl Session {
     fn on_network(
         start: Start,
         (choice, sockets): Network,
-        config: &CommonConfig,
+        config: &NetworkConfig,
         target: &Target,
         console: &mut dyn Console,
     ) -> Result<Session, AppError> {
@@ -232,7 +232,7 @@ impl Session {
     /// # Errors
     /// If the request fails. The error names the node, the request and the cause.
     pub fn fetch(&self, job: &Job) -> Result<Vec<u8>, FetchError> {
-        Client::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
+        HttpClient::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
     }
 
     /// Waits for a datagram, a change of the interfaces, a waker or `until`. Media packets end the wait only if `is_media_urgent`.
@@ -292,7 +292,7 @@ impl<P: Platform> Session<P> {
     /// Creates the session of a command whose sockets have joined the first group of `target`. `host` is the computer's name.
     pub(crate) fn new(
         mut system: P,
-        config: &CommonConfig,
+        config: &NetworkConfig,
         target: &Target,
         host: &str,
         started: Instant,

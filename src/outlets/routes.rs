@@ -11,7 +11,7 @@ use axum::routing::get;
 use super::on_air::OggStream;
 #[cfg(test)]
 use crate::api::description::Description;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{NO_STORE, content};
 
 /// The path of the stream.
@@ -41,7 +41,7 @@ pub(crate) fn describe(api: &mut Description) {
 }
 
 /// `GET /stream.opus`.
-async fn stream(client: Client, headers: HeaderMap) -> Response {
+async fn stream(client: RouteClient, headers: HeaderMap) -> Response {
     let range = range_of(&headers);
     let length = range.map_or(u64::MAX, |(first, last)| last - first + 1);
     let state = (

@@ -5,7 +5,7 @@ pub mod device;
 pub(crate) mod external_rtp;
 pub(crate) mod frame_decoder;
 pub(crate) mod gain;
-pub(crate) mod loudspeaker;
+pub(crate) mod local_playback;
 pub mod pcm_stdout;
 pub(crate) mod room;
 pub mod room_memory;

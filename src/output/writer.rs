@@ -1,6 +1,6 @@
 //! A listener's output: a sound device, a WAV file or a pipe.
 //!
-//! A sound device is driven through a [`Speaker`], and has its own clock. A file or a pipe is written by a separate thread, so that a slow
+//! A sound device is driven through a [`SoundDevice`], and has its own clock. A file or a pipe is written by a separate thread, so that a slow
 //! disk or a paused reader never delays the network. The queue to that thread holds 30 s. When it is full, the newest blocks are dropped
 //! and counted as underruns.
 //!
@@ -21,7 +21,7 @@ use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 use super::device::desktop::Silence;
 use super::device::fader::Scaling;
 use super::device::feed::{Due, InStep};
-use super::device::speaker::Speaker;
+use super::device::playback::SoundDevice;
 use super::gain::{self, Gain};
 use crate::error::AppError;
 use crate::notice::{DeviceState, Notice};
@@ -66,7 +66,7 @@ enum Report {
 
 enum Sink {
     Null,
-    Device(Box<Speaker>),
+    Device(Box<SoundDevice>),
     /// A WAV file, or standard output redirected to a file. It may be slow at times.
     File(Sender<Block>),
     /// A pipe, which is read in real time.
@@ -78,10 +78,10 @@ impl Sink {
     ///
     /// A device applies its volume as the sound leaves. Its blocks are still made for a volume above 100 %, which the limiter has to see.
     fn set_volume(&mut self, volume: Volume) -> Volume {
-        let Sink::Device(speaker) = self else {
+        let Sink::Device(device) = self else {
             return volume;
         };
-        speaker.set_volume(gain::factor(volume));
+        device.set_volume(gain::factor(volume));
         Volume {
             percent: volume.percent.max(100),
             is_muted: false,
@@ -121,7 +121,7 @@ impl Output {
         let mut sink = match config {
             OutputConfig::Null => Sink::Null,
             OutputConfig::Device(choice) => {
-                Sink::Device(Box::new(Speaker::new(choice.clone(), waker)?))
+                Sink::Device(Box::new(SoundDevice::new(choice.clone(), waker)?))
             }
             OutputConfig::File(path) => {
                 let limit_bytes = crate::debug::wav_limit().unwrap_or(super::wav::MAX_FILE_BYTES);
@@ -182,22 +182,22 @@ impl Output {
 
     /// Notes that there will soon be something to play, so that a sound device opens in time.
     pub fn prepare(&mut self) {
-        if let Sink::Device(speaker) = &mut self.sink {
-            speaker.want();
+        if let Sink::Device(device) = &mut self.sink {
+            device.want();
         }
     }
 
     /// Sets the output latency that the playout buffer allows a sound device; `None` means no limit.
     pub(crate) fn set_budget(&mut self, budget: Option<Duration>) {
-        if let Sink::Device(speaker) = &mut self.sink {
-            speaker.set_budget(budget);
+        if let Sink::Device(device) = &mut self.sink {
+            device.set_budget(budget);
         }
     }
 
     /// Moves to another sound device, if the output is one.
     pub(crate) fn choose_device(&mut self, choice: DeviceChoice) {
-        if let Sink::Device(speaker) = &mut self.sink {
-            speaker.choose(choice);
+        if let Sink::Device(device) = &mut self.sink {
+            device.choose(choice);
         }
     }
 
@@ -222,39 +222,39 @@ impl Output {
             return;
         }
         self.in_step = None;
-        if let Sink::Device(speaker) = &mut self.sink {
+        if let Sink::Device(device) = &mut self.sink {
             if self.tone.is_active() {
                 // The filters lag behind a fade-out, so the last block may not end in silence.
-                speaker.interrupt();
+                device.interrupt();
             }
-            speaker.pause();
+            device.pause();
         }
     }
 
     /// Fades out to avoid a click. Call it if the device will run out of sound before the next block comes.
     pub fn interrupt(&mut self) {
         if self.clips.handle_music_end()
-            && let Sink::Device(speaker) = &mut self.sink
+            && let Sink::Device(device) = &mut self.sink
         {
-            speaker.interrupt();
+            device.interrupt();
         }
     }
 
     /// Mutes the sound that is queued in a device for `at` and later, unless a clip is mixed into it.
     pub(crate) fn hush(&self, at: Instant) {
         if !self.clips.is_sounding()
-            && let Sink::Device(speaker) = &self.sink
+            && let Sink::Device(device) = &self.sink
         {
-            speaker.hush(at);
+            device.hush(at);
         }
     }
 
     /// The next notice about the sound device's state. `remedy` tells the user how to run the command without a device.
     pub(crate) fn poll_notice(&mut self, remedy: &'static str) -> Option<Notice> {
-        let Sink::Device(speaker) = &mut self.sink else {
+        let Sink::Device(device) = &mut self.sink else {
             return None;
         };
-        let news = speaker.poll_news()?;
+        let news = device.poll_news()?;
         let is_missing = news.state != DeviceState::Opened || news.reason.is_some();
         let was_missing = std::mem::replace(&mut self.reported_missing, is_missing);
         Some(Notice::Device {
@@ -266,18 +266,18 @@ impl Output {
 
     /// When [`Output::poll_notice`] or [`Output::fill`] is next due.
     pub(crate) fn poll_timeout(&self) -> Option<Instant> {
-        let opening = self.speaker().and_then(Speaker::poll_timeout);
+        let opening = self.device().and_then(SoundDevice::poll_timeout);
         opening.into_iter().chain(self.fill_timeout()).min()
     }
 
     /// Why the desktop's sound server is silent, if it is.
     pub(crate) fn silence(&self) -> Option<Silence> {
-        self.speaker()?.silence
+        self.device()?.silence
     }
 
-    fn speaker(&self) -> Option<&Speaker> {
+    fn device(&self) -> Option<&SoundDevice> {
         match &self.sink {
-            Sink::Device(speaker) => Some(speaker),
+            Sink::Device(device) => Some(device),
             _ => None,
         }
     }
@@ -285,7 +285,7 @@ impl Output {
     /// How often a device ran out of samples or, for a pipe or a file, how many blocks were dropped because it was too slow.
     pub fn underruns(&self) -> u64 {
         match &self.sink {
-            Sink::Device(speaker) => speaker.underruns,
+            Sink::Device(device) => device.underruns,
             _ => self.dropped_blocks,
         }
     }
@@ -293,24 +293,24 @@ impl Output {
     /// How often a device's sound was cut to get back in step.
     pub(crate) fn cuts(&self) -> u64 {
         match &self.sink {
-            Sink::Device(speaker) => speaker.cuts,
+            Sink::Device(device) => device.cuts,
             _ => 0,
         }
     }
 
     /// Whether the output has failed or is missing, so that nothing is heard.
     pub(crate) fn is_silent(&self) -> bool {
-        self.failed || self.speaker().is_some_and(Speaker::is_silent)
+        self.failed || self.device().is_some_and(SoundDevice::is_silent)
     }
 
     /// Whether a sound device keeps failing, although it may be open at the moment.
     pub(crate) fn is_unsteady(&self) -> bool {
-        self.speaker().is_some_and(Speaker::is_unsteady)
+        self.device().is_some_and(SoundDevice::is_unsteady)
     }
 
     /// Whether a sound device cannot play yet, although nothing is known to be wrong with it.
     pub(crate) fn is_opening(&self) -> bool {
-        self.speaker().is_some_and(Speaker::is_opening)
+        self.device().is_some_and(SoundDevice::is_opening)
     }
 
     /// Whether blocks may be written ahead of their time. A pipe or a growing file does not allow that, because its reader plays each block
@@ -321,8 +321,8 @@ impl Output {
 
     /// How long before its playout time a block has to be written.
     pub fn output_latency(&self) -> Duration {
-        self.speaker()
-            .map_or(Duration::ZERO, Speaker::output_latency)
+        self.device()
+            .map_or(Duration::ZERO, SoundDevice::output_latency)
     }
 
     /// How long before its playout time a block is wanted now. A device that is still opening would drop it, so the block then stays with
@@ -338,7 +338,7 @@ impl Output {
     /// The synchronisation error and drift; `None` while nothing plays. For files and pipes, the error is only how late blocks are written.
     pub fn in_step(&self) -> Option<InStep> {
         match &self.sink {
-            Sink::Device(speaker) => speaker.in_step(),
+            Sink::Device(device) => device.in_step(),
             _ => self.in_step,
         }
     }
@@ -380,7 +380,7 @@ impl Output {
         self.clips.put_alarm(samples, self.gain.channel, due.at);
         let (queue, timeout) = match &mut self.sink {
             Sink::Null => return,
-            Sink::Device(speaker) => return speaker.write(samples, scaling, due),
+            Sink::Device(device) => return device.write(samples, scaling, due),
             Sink::File(queue) if !self.is_stalled => (queue, DISK_TIMEOUT),
             Sink::File(queue) | Sink::Pipe(queue) => (queue, Duration::ZERO),
         };
@@ -431,8 +431,8 @@ impl Output {
         let mut unreported = self.take_new_hole().then(|| HOLE_WARNING.to_owned());
         let drain_timeout = match std::mem::replace(&mut self.sink, Sink::Null) {
             Sink::Null => None,
-            Sink::Device(speaker) => {
-                speaker.finish();
+            Sink::Device(device) => {
+                device.finish();
                 None
             }
             Sink::File(_) => Some(Duration::MAX),

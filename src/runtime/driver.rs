@@ -19,7 +19,7 @@ use crate::network::session::{Moved, Session, System};
 use crate::notice::{Line, Notice};
 use crate::outlets::icecast::Mount;
 use crate::outlets::relays::Relays;
-use crate::output::loudspeaker::Loudspeaker;
+use crate::output::local_playback::LocalPlayback;
 use crate::output::speaker::Speaker;
 use crate::station::participant::{Role, Sources};
 use crate::station::publisher::Publisher;
@@ -61,7 +61,7 @@ impl<'a> Driver<'a> {
         config: NodeConfig,
         role: Role,
         sources: Sources,
-        speaker: Option<Loudspeaker>,
+        speaker: Option<LocalPlayback>,
         console: &'a mut dyn Console,
     ) -> Result<Driver<'a>, AppError> {
         let waker = session.system.waiter.waker();

@@ -11,7 +11,7 @@ use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, playlist_page};
 use crate::address::shown;
 use crate::api::command::Command;
 use crate::api::endpoint::UNNAMED;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
@@ -27,7 +27,7 @@ const PAGE: usize = 1_000;
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn playlists(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn playlists(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client.ask_site(PLAYLISTS, &PlaylistQuery::default())?;
     if as_json {
         return Ok(response.verbatim());
@@ -50,7 +50,7 @@ pub(crate) fn playlists(client: &mut Client<'_>, as_json: bool) -> Result<String
 ///
 /// # Errors
 /// If no node answers.
-pub(crate) fn radios(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn radios(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client.ask_site(RADIOS, &())?;
     if as_json {
         return Ok(response.verbatim());
@@ -67,7 +67,11 @@ pub(crate) fn radios(client: &mut Client<'_>, as_json: bool) -> Result<String, A
 ///
 /// # Errors
 /// If no node answers, or there is no such playlist.
-pub(crate) fn show(client: &mut Client<'_>, name: &str, as_json: bool) -> Result<String, AppError> {
+pub(crate) fn show(
+    client: &mut CommandClient<'_>,
+    name: &str,
+    as_json: bool,
+) -> Result<String, AppError> {
     if as_json {
         let PlaylistPage::<Value> { name, songs, .. } = whole_playlist(client, name)?;
         let playlist = json!({ "name": name, "total": songs.len(), "songs": songs });
@@ -79,7 +83,7 @@ pub(crate) fn show(client: &mut Client<'_>, name: &str, as_json: bool) -> Result
 }
 
 /// The songs that match `words`, for the playlist `name`. Without words, they are the queue of the command's station.
-pub(crate) fn choose(client: &Client<'_>, name: &str, words: &[String]) -> PlaylistSongs {
+pub(crate) fn choose(client: &CommandClient<'_>, name: &str, words: &[String]) -> PlaylistSongs {
     let find = Some(words.join(" ")).filter(|words| !words.is_empty());
     let queue = find.is_none();
     PlaylistSongs {
@@ -96,7 +100,7 @@ pub(crate) fn choose(client: &Client<'_>, name: &str, words: &[String]) -> Playl
 /// # Errors
 /// If no node answers, or the command is refused.
 pub(crate) fn store(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     command: &impl Command<Response = Edited>,
 ) -> Result<(), AppError> {
     let Edited { done, songs } = client.command(command)?;
@@ -123,7 +127,7 @@ pub(crate) fn store(
 /// # Errors
 /// If no node answers, or a command is refused.
 pub(crate) fn edit(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     commands: &[impl Command<Response = Edited>],
     confirmation: &str,
 ) -> Result<(), AppError> {
@@ -138,7 +142,7 @@ pub(crate) fn edit(
 
 /// Fetches all pages of a playlist, and joins them.
 fn whole_playlist<S: DeserializeOwned>(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     name: &str,
 ) -> Result<PlaylistPage<S>, AppError> {
     let mut page = |offset| {

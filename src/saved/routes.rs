@@ -16,7 +16,7 @@ use crate::api::command::router;
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json};
 use crate::library::playlists::Playlist as AnyPlaylist;
 use crate::library::routes::Paging;
@@ -64,7 +64,7 @@ pub(crate) fn describe(api: &mut Description) {
 }
 
 async fn playlists(
-    client: Client,
+    client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     Query(query): Query<PlaylistQuery>,
 ) -> HttpResult {
@@ -118,7 +118,7 @@ async fn playlists(
     }))
 }
 
-async fn radios(client: Client) -> HttpResult {
+async fn radios(client: RouteClient) -> HttpResult {
     let saved = client.call(GetSaved).await?;
     let is_staff = client.is_staff().await?;
     let all = saved.radios.iter().map(|radio| Radio {

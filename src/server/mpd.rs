@@ -6,7 +6,7 @@
 
 mod adds;
 mod answers;
-mod client;
+mod connection;
 mod database;
 mod lines;
 mod link;
@@ -33,7 +33,7 @@ use super::web::limiter::ConnectionLimiter;
 pub use crate::error::server::MpdError;
 use crate::event_loop::{EventLoop, Running};
 use crate::server::backend::Backend;
-use client::Client;
+use connection::MpdConnection;
 use link::Link;
 use session::Session;
 use station::Station;
@@ -134,7 +134,7 @@ async fn serve(listener: TcpListener, backend: Backend) {
         pending_connections.serve(from.ip(), |pending| async move {
             let _admission = admission;
             let session = Session::new(Link::new(station, from), pending);
-            if let Err(error) = Client::new(stream, session).serve().await {
+            if let Err(error) = MpdConnection::new(stream, session).serve().await {
                 tracing::trace!(%error, %from, "an MPD connection ended early");
             }
         });

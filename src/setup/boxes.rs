@@ -7,7 +7,7 @@ use super::machine::Boxes;
 use crate::client::find::find_beacons;
 use crate::console::NoConsole;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use lanradio_sys::sockets::Join;
 
@@ -18,7 +18,7 @@ const QUERIES: u32 = 30;
 ///
 /// # Errors
 /// If there is no usable interface, or the sockets cannot be opened.
-pub(super) fn open_session(network: &CommonConfig, target: &Target) -> Result<Session, AppError> {
+pub(super) fn open_session(network: &NetworkConfig, target: &Target) -> Result<Session, AppError> {
     Session::begin(network, target, Join::CONTROL, &mut NoConsole)
 }
 

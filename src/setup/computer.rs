@@ -16,7 +16,7 @@ use crate::error::AppError;
 use crate::key::key_file::{self, KeyError, Phrases};
 use crate::key::passphrase::Passphrase;
 use crate::key::user_copy;
-use crate::network::session::CommonConfig;
+use crate::network::session::NetworkConfig;
 use crate::network::target::Target;
 use crate::settings_text::SettingsText;
 use crate::station::commands::page_address;
@@ -30,7 +30,7 @@ const STARTS_WITHIN: Duration = Duration::from_secs(40);
 
 /// What the system's settings make of the service.
 pub(crate) struct ServiceConfig {
-    pub(crate) network: CommonConfig,
+    pub(crate) network: NetworkConfig,
     pub(crate) key: KeySource,
     pub(crate) settings_path: PathBuf,
 }

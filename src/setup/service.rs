@@ -16,14 +16,14 @@ use super::state;
 use super::systemd::Manager;
 use crate::api::command::Command;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::client::find::{SETTLED_MS, find_beacons};
 use crate::console::NoConsole;
 use crate::device_names::OutputDevice;
 use crate::error::AppError;
 use crate::library::routes::SUMMARY;
 use crate::library::service::manifest::{Listing, MAX_LABEL_BYTES, Manifest, State};
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::site::routes::SITE;
 use crate::site::routes::devices::{DEVICES, DevicesQuery};
@@ -63,7 +63,7 @@ impl Service {
     /// If the network cannot be used.
     pub(super) fn find(
         manager: &Manager,
-        network: &CommonConfig,
+        network: &NetworkConfig,
         target: &Target,
         timeout: Duration,
     ) -> Result<Option<Service>, AppError> {
@@ -192,6 +192,6 @@ impl Service {
         endpoint: Endpoint<I, R>,
         input: &I,
     ) -> Result<R, AppError> {
-        Client::new(&mut self.session, &mut NoConsole).call_node(self.addr, endpoint, input)
+        CommandClient::new(&mut self.session, &mut NoConsole).call_node(self.addr, endpoint, input)
     }
 }

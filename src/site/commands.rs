@@ -22,8 +22,8 @@ use super::settings::to_text;
 use crate::api::command::Command;
 use crate::api::endpoint::{Timeout, UNNAMED};
 use crate::api::request::Done;
-use crate::client::Client;
 use crate::client::ClientError;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{STATUS, StatusQuery};
@@ -47,7 +47,7 @@ pub(crate) struct Destination<'a> {
 /// # Errors
 /// If a node was found but does not answer.
 pub(crate) fn rooms(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     as_json: bool,
     expected: usize,
 ) -> Result<(String, Result<(), AppError>), AppError> {
@@ -89,7 +89,7 @@ pub(crate) fn rooms(
 /// # Errors
 /// As for [`edit`].
 pub(crate) fn tune<'a>(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     room: &str,
     to: impl Into<Destination<'a>>,
 ) -> Result<(), AppError> {
@@ -155,7 +155,7 @@ fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn
 /// # Errors
 /// If no node is running, or the edit is refused.
 pub(crate) fn edit(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     command: &(impl Command<Response = Done> + Confirm),
 ) -> Result<(), AppError> {
     let done = client.command(command)?;
@@ -168,7 +168,10 @@ pub(crate) fn edit(
 ///
 /// # Errors
 /// As for [`edit`].
-pub(crate) fn set(client: &mut Client<'_>, command: &SetRoomSetting) -> Result<(), AppError> {
+pub(crate) fn set(
+    client: &mut CommandClient<'_>,
+    command: &SetRoomSetting,
+) -> Result<(), AppError> {
     let done = client.call(command.endpoint(), command)?;
     let name = command.setting.name();
     let value = to_text(command.setting, &command.value);
@@ -181,7 +184,7 @@ pub(crate) fn set(client: &mut Client<'_>, command: &SetRoomSetting) -> Result<(
 ///
 /// # Errors
 /// If a node was found but does not answer.
-pub(crate) fn fetch(client: &mut Client<'_>) -> Result<Option<Report>, AppError> {
+pub(crate) fn fetch(client: &mut CommandClient<'_>) -> Result<Option<Report>, AppError> {
     match client.ask_site(SITE, &()) {
         Err(ClientError::NoNode(_)) => Ok(None),
         response => Ok(Some(with_evident_problems(response?.parse()?))),
@@ -189,7 +192,7 @@ pub(crate) fn fetch(client: &mut Client<'_>) -> Result<Option<Report>, AppError>
 }
 
 /// The site, if a node reports it promptly.
-pub(crate) fn try_fetch(client: &mut Client<'_>) -> Option<Report> {
+pub(crate) fn try_fetch(client: &mut CommandClient<'_>) -> Option<Report> {
     let report = client.call(SITE.within(Timeout::Optional), &()).ok()?;
     Some(with_evident_problems(report))
 }
@@ -198,7 +201,10 @@ pub(crate) fn try_fetch(client: &mut Client<'_>) -> Option<Report> {
 ///
 /// # Errors
 /// If there is no site to back up, or the file cannot be written.
-pub(crate) fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppError> {
+pub(crate) fn export(
+    client: &mut CommandClient<'_>,
+    file: Option<&Path>,
+) -> Result<String, AppError> {
     let text = match client.ask_site(EXPORT, &()) {
         Ok(response) => String::from_utf8_lossy(&response.into_bytes()).into_owned(),
         Err(error @ ClientError::NoNode(_)) => {
@@ -228,7 +234,7 @@ pub(crate) fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<Str
 ///
 /// # Errors
 /// If it is not a valid backup, or no node is running. Nothing has changed then.
-pub(crate) fn import(client: &mut Client<'_>, file: Option<&Path>) -> Result<(), AppError> {
+pub(crate) fn import(client: &mut CommandClient<'_>, file: Option<&Path>) -> Result<(), AppError> {
     let file = file.filter(|file| file.as_os_str() != "-");
     let name = file.map_or("standard input".into(), |file| file.display().to_string());
     let failed = |error: &dyn std::fmt::Display| {
@@ -272,7 +278,7 @@ pub(crate) fn warn_unless_applied(done: Done, console: &mut dyn Console) {
 }
 
 /// The rooms of a station in which all nodes run an earlier release.
-fn released_rooms(client: &mut Client<'_>) -> Result<Vec<Room>, AppError> {
+fn released_rooms(client: &mut CommandClient<'_>) -> Result<Vec<Room>, AppError> {
     let status = match client.ask_leader(STATUS, &StatusQuery { limit: Some(0) }) {
         Ok(Some(response)) => response.parse()?,
         Ok(None) | Err(ClientError::Other(AppError::NoStation { .. })) => return Ok(Vec::new()),
@@ -307,7 +313,7 @@ fn released_rooms(client: &mut Client<'_>) -> Result<Vec<Room>, AppError> {
     Ok(rooms.collect())
 }
 
-fn warn_of_strangers(client: &mut Client<'_>) {
+fn warn_of_strangers(client: &mut CommandClient<'_>) {
     for stranger in client.session.site.strangers.keys() {
         client.console.warn(&stranger.sentence());
     }

@@ -18,7 +18,7 @@ use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::check_query;
 use crate::api::http::body::{command_number, json_body};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content, json};
 use crate::api::request::Done;
 use crate::api::role::GetRole;
@@ -84,30 +84,30 @@ pub(crate) fn describe(api: &mut Description) {
 }
 
 /// `GET /api/v1/me`.
-async fn me(client: Client) -> HttpResult {
+async fn me(client: RouteClient) -> HttpResult {
     client.call_for_json(GetRole).await
 }
 
 /// `GET /api/v1/site`.
-async fn show(client: Client) -> HttpResult {
+async fn show(client: RouteClient) -> HttpResult {
     client.call_for_json(GetSite).await
 }
 
 /// `GET /api/v1/problems`.
-async fn problems(client: Client) -> HttpResult {
+async fn problems(client: RouteClient) -> HttpResult {
     let problems = client.call(GetSite).await?.problems;
     Ok(json(&Problems { problems }))
 }
 
 /// `GET /api/v1/site/export`.
-async fn export(client: Client) -> HttpResult {
+async fn export(client: RouteClient) -> HttpResult {
     let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
     client.require_staff(why).await?;
     Ok(content(JSON, client.call(ExportSite).await?))
 }
 
 /// `POST /api/v1/site/import`.
-async fn import(client: Client, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
+async fn import(client: RouteClient, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
     let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
     check_query(&uri, &[], &[])?;
     let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;

@@ -20,7 +20,7 @@ use super::routes::commands::{ClearAlarm, RemoveSound, SetClock, SetZone, StartA
 use super::routes::rules::{AddRule, DisableRules, EnableRules, RemoveRules, TryNow};
 use super::routes::{EXPORT, LOG, Period, SCHEDULE};
 use crate::api::command::Command;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::monitor::problem::Problem;
 use days::Day;
@@ -83,7 +83,7 @@ pub(crate) enum Part {
 ///
 /// # Errors
 /// If no node answers, a file cannot be used, or the request is refused.
-pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppError> {
+pub(crate) fn run(task: Task, client: &mut CommandClient<'_>) -> Result<String, AppError> {
     match task {
         Task::Show(part, as_json) => return show(client, part, as_json),
         Task::ShowDay(day, as_json) => return show_day(client, day, as_json),
@@ -137,7 +137,7 @@ pub(crate) fn run(task: Task, client: &mut Client<'_>) -> Result<String, AppErro
 
 /// Sends the command that `command` makes of the rules' ids, and confirms it with `verb`.
 fn edit_rules<C: Command<Response = Done>>(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     verb: &str,
     ids: Vec<String>,
     command: fn(Vec<String>) -> C,
@@ -149,7 +149,7 @@ fn edit_rules<C: Command<Response = Done>>(
     Ok(())
 }
 
-fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, AppError> {
+fn show(client: &mut CommandClient<'_>, part: Part, as_json: bool) -> Result<String, AppError> {
     let response = client.ask_site(SCHEDULE, &Period::default())?;
     let report = response.parse()?;
     if as_json {
@@ -178,7 +178,7 @@ fn show(client: &mut Client<'_>, part: Part, as_json: bool) -> Result<String, Ap
     })
 }
 
-fn show_day(client: &mut Client<'_>, day: Day, as_json: bool) -> Result<String, AppError> {
+fn show_day(client: &mut CommandClient<'_>, day: Day, as_json: bool) -> Result<String, AppError> {
     let period = Period {
         from: Some(days::date_of(client, day)?),
         days: None,
@@ -192,7 +192,7 @@ fn show_day(client: &mut Client<'_>, day: Day, as_json: bool) -> Result<String, 
     Ok(tables::day(&report))
 }
 
-fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
+fn log(client: &mut CommandClient<'_>, as_json: bool) -> Result<String, AppError> {
     let response = client.ask_site(LOG, &())?;
     let log = response.parse()?;
     if as_json {
@@ -202,7 +202,7 @@ fn log(client: &mut Client<'_>, as_json: bool) -> Result<String, AppError> {
     Ok(tables::log(&log))
 }
 
-fn add(client: &mut Client<'_>, mut fields: RuleFields) -> Result<(), AppError> {
+fn add(client: &mut CommandClient<'_>, mut fields: RuleFields) -> Result<(), AppError> {
     let before = report(client)?;
     let mut stored = Vec::new();
     if let Some(word) = &fields.announce {
@@ -222,7 +222,7 @@ fn add(client: &mut Client<'_>, mut fields: RuleFields) -> Result<(), AppError> 
 }
 
 /// Reports what was added, when it is next due, and in which zone.
-fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Done) {
+fn report_added(client: &mut CommandClient<'_>, what: &str, before: &Report, done: &Done) {
     let next = done.next.as_ref().map(tables::due);
     client.note(&format!("{what}{}", next.unwrap_or_default()));
     let Some(name) = &done.zone else {
@@ -242,7 +242,7 @@ fn report_added(client: &mut Client<'_>, what: &str, before: &Report, done: &Don
     warn_of_edit(client, done);
 }
 
-fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppError> {
+fn export(client: &mut CommandClient<'_>, file: Option<&Path>) -> Result<String, AppError> {
     let bytes = client.ask_site(EXPORT, &())?.into_bytes();
     let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
         return Ok(String::from_utf8_lossy(&bytes).into_owned());
@@ -254,7 +254,7 @@ fn export(client: &mut Client<'_>, file: Option<&Path>) -> Result<String, AppErr
     Ok(String::new())
 }
 
-fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, AppError> {
+fn set_time(client: &mut CommandClient<'_>, local: Option<DateTime>) -> Result<String, AppError> {
     // This also waits for a node that has just started, which would make the time late.
     let site_zone = report(client)?.zone.and_then(|name| zone(&name).ok());
     let time = match local {
@@ -276,7 +276,7 @@ fn set_time(client: &mut Client<'_>, local: Option<DateTime>) -> Result<String, 
 }
 
 fn store_sound(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     file: &Path,
     replaced: Option<String>,
 ) -> Result<(), AppError> {
@@ -298,7 +298,7 @@ fn store_sound(
     Ok(())
 }
 
-fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
+fn alarm(client: &mut CommandClient<'_>, word: &str, volume: Option<u16>) -> Result<(), AppError> {
     let sound = match Path::new(word) {
         file if file.is_file() => {
             upload_sound(client, file, &name_of(file), false).map_err(|error| {
@@ -319,7 +319,7 @@ fn alarm(client: &mut Client<'_>, word: &str, volume: Option<u16>) -> Result<(),
 
 /// The name of the sound that `word` means. A file is stored first, and is added to `stored` if the site did not have it.
 fn sound_name(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     site: &Report,
     word: &str,
     stored: &mut Vec<String>,

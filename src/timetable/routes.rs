@@ -17,7 +17,7 @@ use crate::api::command::router;
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::invalid;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 use crate::site::request::GetSite;
 use crate::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
@@ -126,7 +126,7 @@ struct Limit {
     limit: Option<usize>,
 }
 
-async fn show(client: Client, Query(period): Query<Period>) -> HttpResult {
+async fn show(client: RouteClient, Query(period): Query<Period>) -> HttpResult {
     let days = period.days.unwrap_or(1);
     if days > MAX_DAYS {
         return Err(invalid(format!("ask for at most {MAX_DAYS} days")));
@@ -140,7 +140,7 @@ async fn show(client: Client, Query(period): Query<Period>) -> HttpResult {
     .await
 }
 
-async fn log(client: Client, Query(limit): Query<Limit>) -> HttpResult {
+async fn log(client: RouteClient, Query(limit): Query<Limit>) -> HttpResult {
     client
         .call_for_json(GetLog {
             limit: limit.bells(),
@@ -148,7 +148,7 @@ async fn log(client: Client, Query(limit): Query<Limit>) -> HttpResult {
         .await
 }
 
-async fn own_log(client: Client, Query(limit): Query<Limit>) -> HttpResult {
+async fn own_log(client: RouteClient, Query(limit): Query<Limit>) -> HttpResult {
     client
         .call_for_json(GetOwnLog {
             limit: limit.bells(),

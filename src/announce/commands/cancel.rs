@@ -2,10 +2,10 @@
 
 use super::link::Link;
 use crate::announce::routes::CancelBody;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use lanradio_core::clips::Output;
 use lanradio_sys::random;
@@ -16,20 +16,21 @@ use lanradio_sys::sockets::Join;
 /// # Errors
 /// If there was nothing to cancel.
 pub(crate) fn cancel(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let count = match Client::new(&mut session, console).command_station(&CancelBody::default()) {
-        Ok(None) => return Ok(()),
-        Ok(Some(response)) => response.parse()?.cancelled,
-        // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.
-        Err(error) => match cancel_clips(&mut session, console)? {
-            0 => return Err(error.into()),
-            count => count,
-        },
-    };
+    let count =
+        match CommandClient::new(&mut session, console).command_station(&CancelBody::default()) {
+            Ok(None) => return Ok(()),
+            Ok(Some(response)) => response.parse()?.cancelled,
+            // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.
+            Err(error) => match cancel_clips(&mut session, console)? {
+                0 => return Err(error.into()),
+                count => count,
+            },
+        };
     console.note(&match count {
         1 => "cancelled the announcement".into(),
         count => format!("cancelled {count} announcements"),

@@ -21,7 +21,7 @@ use crate::api::endpoint::at_any_station;
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_query, refusal};
 use crate::api::http::body::{command_number, json_body};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json};
 
 type Handler = Arc<dyn Fn(Received) -> BoxFuture<'static, HttpResult> + Send + Sync>;
@@ -41,7 +41,7 @@ pub(crate) struct Route {
 
 /// A request that has no field but those of its command.
 pub(crate) struct Received {
-    pub(crate) client: Client,
+    pub(crate) client: RouteClient,
     /// Identifies the command across retries.
     pub(crate) number: u64,
     /// The station that the path names, as it is written there.
@@ -125,7 +125,7 @@ impl Route {
 
     async fn serve(
         self,
-        client: Client,
+        client: RouteClient,
         station: Option<Path<String>>,
         request: Request,
     ) -> HttpResult {

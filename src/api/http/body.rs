@@ -6,7 +6,7 @@ use futures_util::StreamExt;
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 use lanradio_sys::random;
 
@@ -47,7 +47,7 @@ pub(crate) async fn read(body: Body, limit_bytes: usize) -> Result<Vec<u8>, Unre
 
 /// Reads a body of up to `limit_bytes`. Refuses the content types that a plain HTML form can send.
 pub(crate) async fn json_body(
-    client: &Client,
+    client: &RouteClient,
     headers: &HeaderMap,
     body: Body,
     limit_bytes: usize,

@@ -38,13 +38,13 @@ pub(crate) struct Refusals {
 
 /// The state of one connection that its routes need. They get it as an extractor.
 #[derive(Clone)]
-pub(crate) struct Client {
+pub(crate) struct RouteClient {
     pub(crate) shared: Arc<Shared>,
     pub(crate) from: SocketAddr,
     pub(crate) has_key: bool,
 }
 
-impl Client {
+impl RouteClient {
     /// The node, with this client's rights.
     pub(crate) fn node(&self) -> NodeHandle {
         self.shared.node.for_client(self.has_key)
@@ -87,10 +87,10 @@ impl Client {
     }
 }
 
-impl FromRequestParts<()> for Client {
+impl FromRequestParts<()> for RouteClient {
     type Rejection = RequestError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<Client> {
+    async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<RouteClient> {
         let client = parts.extensions.get().cloned();
         client.ok_or(RequestError::Internal("the request has no client"))
     }

@@ -2,7 +2,7 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::network::session::Session;
 use crate::network::target::Target;
@@ -49,7 +49,7 @@ impl Status {
     ) -> Result<Option<Status>, AppError> {
         let console = &mut Adapter(console);
         let mut session = Session::begin(&config.network(), target, Join::CONTROL, console)?;
-        let client = &mut Client::new(&mut session, console);
+        let client = &mut CommandClient::new(&mut session, console);
         Ok(leader::Status::for_form(client, form)?.map(Status))
     }
 }

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use crate::network::session::CommonConfig as NetworkConfig;
+use crate::network::session::NetworkConfig;
 #[doc(inline)]
 pub use crate::network::session::{Left, Moved};
 

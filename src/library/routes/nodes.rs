@@ -15,7 +15,7 @@ use serde::Deserialize;
 use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, json, refused};
 use crate::api::request::Done;
 use crate::library::service::serving::{self, Piece};
@@ -61,7 +61,7 @@ impl FromRequestParts<()> for ForMember {
     type Rejection = RequestError;
 
     async fn from_request_parts(parts: &mut Parts, _: &()) -> HttpResult<ForMember> {
-        let client = Client::from_request_parts(parts, &()).await?;
+        let client = RouteClient::from_request_parts(parts, &()).await?;
         let LocalLibrary(library) = LocalLibrary::from_request_parts(parts, &()).await?;
         if is_member(&client, &library) {
             Ok(ForMember(library))
@@ -71,13 +71,13 @@ impl FromRequestParts<()> for ForMember {
     }
 }
 
-fn is_member(client: &Client, library: &SiteLibrary) -> bool {
+fn is_member(client: &RouteClient, library: &SiteLibrary) -> bool {
     client.has_key || library.is_member(client.from.ip())
 }
 
 /// A manifest has the paths of the folders, which only staff may see. A new node that asks before its beacon has arrived is staff unless
 /// the site has guests, and otherwise asks again.
-async fn manifest(LocalLibrary(library): LocalLibrary, client: Client) -> HttpResult {
+async fn manifest(LocalLibrary(library): LocalLibrary, client: RouteClient) -> HttpResult {
     if !is_member(&client, &library) {
         client.require_staff(MEMBERS_ONLY).await?;
     }

@@ -17,7 +17,7 @@ use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_query, check_request, fields_of};
 use crate::api::http::body::{self, MAX_COMMAND_BYTES};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
 use crate::library::documents::Song;
@@ -119,7 +119,7 @@ struct RemoveBody {
 /// A disk that fails must not hide the songs, since most of them may be on other computers.
 async fn list(
     LocalLibrary(library): LocalLibrary,
-    client: Client,
+    client: RouteClient,
     Query(paging): Query<Paging>,
 ) -> HttpResult {
     client.require_staff(STAFF_ONLY).await?;
@@ -145,7 +145,7 @@ async fn list(
 
 async fn add(
     LocalLibrary(library): LocalLibrary,
-    client: Client,
+    client: RouteClient,
     Query(query): Query<AddQuery>,
     uri: Uri,
     headers: HeaderMap,
@@ -164,7 +164,7 @@ async fn add(
 
 async fn accept(
     library: &SiteLibrary,
-    client: &Client,
+    client: &RouteClient,
     name: String,
     headers: &HeaderMap,
     pieces: &mut BodyDataStream,
@@ -202,7 +202,7 @@ async fn examine(file: Arc<Spool>, name: String) -> HttpResult<Record> {
 
 async fn remove(
     LocalLibrary(library): LocalLibrary,
-    client: Client,
+    client: RouteClient,
     uri: Uri,
     headers: HeaderMap,
     body: Body,

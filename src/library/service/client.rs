@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::Shared;
 use super::manifest::{Listing, MAX_MANIFEST_BYTES, Manifest};
 use super::replica::{Fetch, Fetched, Version};
-use crate::network::http_client::{Client, FetchError, Job};
+use crate::network::http_client::{FetchError, HttpClient, Job};
 use lanradio_catalog::{FormerSongs, MAX_FORMER_BYTES, MAX_VOLUME_BYTES, SongId, Volume};
 use lanradio_sys::random;
 
@@ -25,7 +25,7 @@ const SLOWEST_BYTES_PER_SECOND: usize = 100_000;
 /// A connection to one node's library API.
 pub(super) struct Holder {
     shared: Arc<Shared>,
-    client: Client,
+    client: HttpClient,
     addr: SocketAddr,
     bytes_per_second: u32,
 }
@@ -33,7 +33,7 @@ pub(super) struct Holder {
 impl Holder {
     pub(super) fn new(shared: &Arc<Shared>, addr: SocketAddr) -> Holder {
         Holder {
-            client: Client::new(shared.passphrase.clone()),
+            client: HttpClient::new(shared.passphrase.clone()),
             shared: Arc::clone(shared),
             addr,
             bytes_per_second: u32::MAX,

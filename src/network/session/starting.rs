@@ -6,7 +6,7 @@
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-use super::CommonConfig;
+use super::NetworkConfig;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::events::Events;
@@ -40,7 +40,7 @@ pub(super) struct Start {
 pub(super) type Network = (Choice, StationSockets);
 
 /// Chooses among the interfaces that exist now, and opens the sockets.
-pub(super) fn find(config: &CommonConfig, join: Join) -> Result<Network, AppError> {
+pub(super) fn find(config: &NetworkConfig, join: Join) -> Result<Network, AppError> {
     let choice = interface::choose(config.group.ip(), config.interface.as_deref())?;
     let mut socket_config = SocketConfig::new(config.group, &choice, u32::from(config.ttl));
     socket_config.join = join;
@@ -49,7 +49,7 @@ pub(super) fn find(config: &CommonConfig, join: Join) -> Result<Network, AppErro
 }
 
 impl Start {
-    pub(super) fn new(config: &CommonConfig) -> Result<Start, AppError> {
+    pub(super) fn new(config: &NetworkConfig) -> Result<Start, AppError> {
         let clock = Clock::new();
         let started = clock.now();
         let waiter = Waiter::new().map_err(|source| AppError::Os {
@@ -71,7 +71,7 @@ impl Start {
     /// Waits for a network, and warns of what is missing. Returns `None` if the command is stopped meanwhile.
     pub(super) fn await_network(
         &mut self,
-        config: &CommonConfig,
+        config: &NetworkConfig,
         join: Join,
         timeout: Option<Duration>,
         console: &mut dyn Console,
@@ -134,7 +134,7 @@ impl Start {
 }
 
 /// Whether the error may go away by itself.
-fn is_transient(error: &AppError, config: &CommonConfig) -> bool {
+fn is_transient(error: &AppError, config: &NetworkConfig) -> bool {
     match error {
         AppError::Interface(error) => error.may_pass(config.interface.as_deref()),
         AppError::Sockets(error) => error.may_pass(),

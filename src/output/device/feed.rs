@@ -409,7 +409,7 @@ mod tests {
 
         /// Writes one block that is `late_us` late.
         fn write_block(&mut self, block: &mut [f32; FRAME_VALUES], late_us: i64) {
-            // The speaker also does this before each block.
+            // `SoundDevice` also does this before each block.
             self.feed.take_underrun();
             let (at, now) = (self.due.offset_by(-late_us), self.now());
             let due = Due {

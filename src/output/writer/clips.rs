@@ -196,8 +196,8 @@ impl Output {
 
     /// Makes a sound device place the next block exactly, with a cut if necessary, instead of drifting towards its time.
     pub(crate) fn realign(&mut self) {
-        if let Sink::Device(speaker) = &mut self.sink {
-            speaker.realign();
+        if let Sink::Device(device) = &mut self.sink {
+            device.realign();
             self.clips.mixer.realign();
             if let Some(alarm) = &mut self.clips.alarm {
                 alarm.mixer.realign();

@@ -6,7 +6,7 @@ use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
 use crate::console::{Console, Status};
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::notice::Notice;
 use crate::runtime::config::NodeConfig;
@@ -34,18 +34,18 @@ enum BridgeMessage {
 /// # Errors
 /// If it is unclear which two interfaces are meant, or one of them cannot be used.
 pub(crate) fn run(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     other: Option<&str>,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let [first, second] = networks(config, other)?.map(Some);
-    let first = CommonConfig {
+    let first = NetworkConfig {
         interface: first,
         http: None,
         ..config.clone()
     };
-    let second = CommonConfig {
+    let second = NetworkConfig {
         interface: second,
         events: None,
         // Only the first side asks the peers. Otherwise both sides could join the same station.
@@ -70,7 +70,7 @@ pub(crate) fn run(
     system::awake(|| run_side(&first, target, &to_second, &at_first, console))
 }
 
-fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
+fn networks(config: &NetworkConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
     let group = config.group.ip();
     // An interface that does not exist yet keeps the name as given, and the bridge waits for it.
     let name = |wanted: &str| {
@@ -97,7 +97,7 @@ fn networks(config: &CommonConfig, other: Option<&str>) -> Result<[String; 2], A
 }
 
 fn run_side(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     to_other: &Sender<BridgeMessage>,
     messages: &Receiver<BridgeMessage>,

@@ -6,10 +6,10 @@ use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::output::device::sound::DeviceChoice;
-use crate::output::loudspeaker::Loudspeaker;
+use crate::output::local_playback::LocalPlayback;
 use crate::output::room::VolumeSettings;
 use crate::output::writer::OutputConfig;
 use crate::runtime::config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
@@ -25,7 +25,7 @@ const NO_DEVICE: &str = "choose another device with --output; `lanradio devices`
 
 /// The settings of `listen`.
 pub(crate) struct Settings {
-    pub(crate) network: CommonConfig,
+    pub(crate) network: NetworkConfig,
     pub(crate) output: OutputConfig,
     pub(crate) volume: VolumeSettings,
     /// Exit when the music ends.
@@ -69,7 +69,7 @@ pub(crate) fn run(
         .volume
         .first_volume(memory.as_mut(), &session.name, console);
     let waker = session.system.waiter.waker();
-    let speaker = Loudspeaker::open(&settings.output, (volume, memory), NO_DEVICE, waker)?;
+    let speaker = LocalPlayback::open(&settings.output, (volume, memory), NO_DEVICE, waker)?;
     let (own, max_buffer) = match settings.buffer {
         BufferChoice::Station => (None, None),
         BufferChoice::Fixed(buffer) => (Some(buffer), Some(buffer)),

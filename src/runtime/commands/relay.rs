@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 pub(crate) use crate::outlets::icecast::Mount;
 use crate::runtime::config::NodeConfig;
@@ -22,7 +22,7 @@ const PASSWORD_VARIABLE: &str = "LANRADIO_ICECAST_PASSWORD";
 /// # Errors
 /// If the node cannot start, there is no password, or the server rejects the password.
 pub(crate) fn run(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     mut mount: Mount,
     password_file: Option<&Path>,

@@ -9,10 +9,10 @@ use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::output::device::sound::DeviceChoice;
-use crate::output::loudspeaker::Loudspeaker;
+use crate::output::local_playback::LocalPlayback;
 use crate::output::room::VolumeSettings;
 use crate::output::writer::OutputConfig;
 use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
@@ -37,7 +37,7 @@ const NO_DEVICE: &str = "to send without playing here, omit --listen; to use ano
 /// The settings of `send`, `add` and `announce`.
 pub(crate) struct Settings {
     pub(crate) task: Task,
-    pub(crate) network: CommonConfig,
+    pub(crate) network: NetworkConfig,
     pub(crate) encoding: Encoding,
     /// The station's buffer, if this node founds it.
     pub(crate) buffer: Duration,
@@ -115,7 +115,7 @@ pub(crate) fn run(
     if let Some(listen) = settings.listen {
         let volume = listen.first_volume(memory.as_mut(), &session.name, console);
         let waker = session.system.waiter.waker();
-        let opened = Loudspeaker::open(&device, (volume, memory), NO_DEVICE, waker)?;
+        let opened = LocalPlayback::open(&device, (volume, memory), NO_DEVICE, waker)?;
         node.player = Some(player::Config {
             default_buffer: settings.buffer,
             output_latency: opened.output.output_latency(),

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crossbeam_channel::Receiver;
 
-use crate::network::http_client::{Client, Fetched, Fetcher, Job};
+use crate::network::http_client::{Fetched, Fetcher, HttpClient, Job};
 use crate::network::session::Session;
 use crate::runtime::services::Purpose;
 
@@ -63,7 +63,7 @@ impl Fetchers {
                 Purpose::Copy | Purpose::Sound => COPY_BYTES_PER_SECOND,
                 Purpose::Forward | Purpose::Artwork | Purpose::Opening => u32::MAX,
             };
-            let client = Client::new(session.target.passphrase.clone());
+            let client = HttpClient::new(session.target.passphrase.clone());
             let started = Fetcher::start(client, session.system.waiter.waker(), bytes_per_second);
             let (fetcher, results) = started.map_err(|error| error.to_string())?;
             self.running.push(Running {

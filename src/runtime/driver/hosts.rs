@@ -15,7 +15,7 @@ use crate::console::{Console, Status};
 use crate::error::AppError;
 use crate::library::offer::LibraryOptions;
 use crate::library::request::Enqueue;
-use crate::network::session::{CommonConfig, Session, System};
+use crate::network::session::{NetworkConfig, Session, System};
 use crate::network::target::{Station, Target};
 use crate::runtime::config::{NodeConfig, SiteOptions};
 use crate::runtime::services::Services;
@@ -61,7 +61,7 @@ enum Message {
 
 /// Everything that a host needs to start.
 struct HostConfig {
-    common: CommonConfig,
+    network: NetworkConfig,
     target: Target,
     node: NodeConfig,
     encoding: Encoding,
@@ -186,7 +186,7 @@ fn host_config(station: &str, parent: &Services<System>) -> HostConfig {
     let remotes = &parent.config().remotes;
     let fields = parent.site().document().fields();
     HostConfig {
-        common: CommonConfig {
+        network: NetworkConfig {
             name: Some(format!("{} (library)", session.name)),
             events: None,
             http: None,
@@ -252,8 +252,12 @@ fn run(
     inbox: Receiver<Call<Enqueue>>,
     console: &mut HostConsole,
 ) -> Result<(), AppError> {
-    let Some(session) =
-        Session::await_network(&config.common, &config.target, Some(LEAVES_WITHIN), console)?
+    let Some(session) = Session::await_network(
+        &config.network,
+        &config.target,
+        Some(LEAVES_WITHIN),
+        console,
+    )?
     else {
         return Ok(());
     };

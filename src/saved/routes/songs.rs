@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::api::code::ErrorCode;
 use crate::api::endpoint::set_fields;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 use crate::library::request::Choice;
 use crate::library::service::SiteLibrary;
@@ -61,7 +61,7 @@ struct Queued {
 
 /// The songs that a command names, and how many of the queue's are left out.
 pub(super) async fn chosen_songs(
-    client: &Client,
+    client: &RouteClient,
     library: &SiteLibrary,
     given: PlaylistSongs,
 ) -> HttpResult<(Vec<SongId>, usize)> {
@@ -95,7 +95,7 @@ pub(super) async fn chosen_songs(
 }
 
 /// Just enough of a station's queue to notice that it is too long for a playlist.
-async fn queue_of(client: &Client, station: Option<String>) -> HttpResult<Queue> {
+async fn queue_of(client: &RouteClient, station: Option<String>) -> HttpResult<Queue> {
     let selection = Selection {
         around: Some(MAX_PLAYLIST_SONGS + 1),
         ..Selection::default()

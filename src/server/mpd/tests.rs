@@ -119,17 +119,17 @@ impl Scene {
     }
 
     /// Connects a client and reads the server's greeting.
-    fn client(&self) -> Client {
+    fn client(&self) -> TestClient {
         let stream = TcpStream::connect(self.server.local_addr()).unwrap();
-        let mut client = Client(BufReader::new(stream));
+        let mut client = TestClient(BufReader::new(stream));
         assert_eq!(client.line(), "OK MPD 0.23.5");
         client
     }
 }
 
-struct Client(BufReader<TcpStream>);
+struct TestClient(BufReader<TcpStream>);
 
-impl Client {
+impl TestClient {
     fn line(&mut self) -> String {
         let mut line = String::new();
         self.0.read_line(&mut line).unwrap();
@@ -343,8 +343,8 @@ fn protocol_violation_or_excess_connection_is_disconnected() {
     // The read may end with a connection reset.
     let _ = rude.0.read_to_end(&mut rest);
     assert!(rest.is_empty() && scene.asked.try_recv().is_err());
-    let clients: Vec<Client> = (0..MAX_CONNECTIONS / 2).map(|_| scene.client()).collect();
-    let mut refused = Client(BufReader::new(
+    let clients: Vec<TestClient> = (0..MAX_CONNECTIONS / 2).map(|_| scene.client()).collect();
+    let mut refused = TestClient(BufReader::new(
         TcpStream::connect(scene.server.local_addr()).unwrap(),
     ));
     assert_eq!(refused.line(), "");

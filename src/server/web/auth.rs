@@ -20,7 +20,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::http::body;
-use crate::api::http::client::{Client, Shared};
+use crate::api::http::client::{RouteClient, Shared};
 use crate::api::http::limits::Limits;
 use crate::api::http::response::{content, refused};
 use crate::api::json_list::MAX_LIST_BYTES;
@@ -78,7 +78,7 @@ pub(super) struct Peer {
     pub(super) at: SocketAddr,
 }
 
-/// The layer that decides a request's [`Access`], and adds that and the [`Client`] to its extensions.
+/// The layer that decides a request's [`Access`], and adds that and the [`RouteClient`] to its extensions.
 pub(super) async fn identify(
     Extension(authenticator): Extension<Arc<Authenticator>>,
     Extension(peer): Extension<Peer>,
@@ -88,7 +88,7 @@ pub(super) async fn identify(
     let (mut head, body) = request.into_parts();
     let access = authenticator.check(&head, peer.at).await;
     head.extensions.insert(access);
-    head.extensions.insert(Client {
+    head.extensions.insert(RouteClient {
         shared: Arc::clone(&authenticator.shared),
         from: peer.from,
         has_key: access.has_key(),

@@ -13,13 +13,13 @@ use axum::response::{IntoResponse, Response};
 
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 
 /// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
 const LOCAL_DOMAINS: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
 
 /// The layer that refuses requests from foreign web sites, and restricts what browsers do with every response.
-pub(super) async fn protect(client: Client, request: Request, next: Next) -> Response {
+pub(super) async fn protect(client: RouteClient, request: Request, next: Next) -> Response {
     let response = match check(&request, &client.shared.node.names) {
         Ok(()) => next.run(request).await,
         Err(error) => error.into_response(),

@@ -17,7 +17,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::auth::{Access, is_for_nodes};
 use crate::api::code::ErrorCode;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::limits::Limits;
 use crate::api::http::response::refused;
 use crate::outlets::routes::STREAM;
@@ -46,7 +46,7 @@ impl Slot {
 
 /// The layer that takes a permit from the pool for this kind of request, and refuses the request if that pool is exhausted.
 pub(super) async fn limit(
-    client: Client,
+    client: RouteClient,
     Extension(access): Extension<Access>,
     request: Request,
     next: Next,

@@ -21,7 +21,7 @@ use serde::Deserialize;
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{content, refused};
 use crate::server::qr_code;
 
@@ -162,7 +162,7 @@ pub(super) fn describe(api: &mut Description) {
 }
 
 /// `GET /`.
-async fn page(client: Client) -> Response {
+async fn page(client: RouteClient) -> Response {
     let headers = [
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::CACHE_CONTROL, "no-store"),

@@ -12,7 +12,7 @@ use axum::routing::post;
 use super::{auth, events, guard, limiter, openapi, page, visitors};
 use crate::api::code::ErrorCode;
 use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content, error_json, no_such_path, refused};
 use crate::{announce, library, outlets, saved, site, station, timetable};
 
@@ -62,7 +62,7 @@ fn router() -> Router {
         .layer(layers)
 }
 
-async fn unknown_command(client: Client, headers: HeaderMap, body: Body) -> HttpResult {
+async fn unknown_command(client: RouteClient, headers: HeaderMap, body: Body) -> HttpResult {
     // A client that is still sending does not read the response.
     json_body(&client, &headers, body, MAX_COMMAND_BYTES).await?;
     let why = "unknown command; the commands are listed in /api/v1/openapi.json";

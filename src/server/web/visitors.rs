@@ -11,7 +11,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use super::auth::Access;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::network::http_client::NONCE;
 use crate::station::news::Rooms;
 use crate::station::request::GetRooms;
@@ -21,7 +21,7 @@ const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-or
 
 /// The layer that treats a cross-origin request with this node's id as same-origin, and adds the CORS headers to its response.
 pub(super) async fn allow(
-    client: Client,
+    client: RouteClient,
     Extension(access): Extension<Access>,
     mut request: Request<Body>,
     next: Next,
@@ -45,7 +45,7 @@ pub(super) async fn allow(
     response
 }
 
-async fn is_own_id(client: &Client, id: &str) -> bool {
+async fn is_own_id(client: &RouteClient, id: &str) -> bool {
     let Ok(Rooms { rooms }) = client.call(GetRooms).await else {
         return false;
     };

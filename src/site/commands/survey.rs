@@ -5,7 +5,7 @@
 use serde_json::Value;
 
 use crate::api::endpoint::Timeout;
-use crate::client::{Client, ClientError};
+use crate::client::{ClientError, CommandClient};
 use crate::error::AppError;
 use crate::site::problems::with_evident_problems;
 use crate::site::report::Report;
@@ -32,7 +32,7 @@ pub(crate) enum List {
 
 impl Survey {
     /// Asks any node of the site.
-    pub(crate) fn take(client: &mut Client<'_>, timeout: Timeout) -> Survey {
+    pub(crate) fn take(client: &mut CommandClient<'_>, timeout: Timeout) -> Survey {
         match client.ask_site(SITE.within(timeout), &()) {
             Ok(response) => Survey::parse(&response.into_bytes())
                 .unwrap_or_else(|error| Survey::empty(List::Failed(error.to_string()))),

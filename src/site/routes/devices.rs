@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::api::code::ErrorCode;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 use crate::site::request::{Devices, GetDevices};
 use lanradio_core::site::Refusal;
@@ -26,13 +26,13 @@ pub(crate) struct DevicesQuery {
 }
 
 /// `GET /api/v1/site/devices`.
-pub(super) async fn list(client: Client, Query(query): Query<DevicesQuery>) -> HttpResult {
+pub(super) async fn list(client: RouteClient, Query(query): Query<DevicesQuery>) -> HttpResult {
     client.call_for_json(GetDevices(query.room)).await
 }
 
 /// Asks the speaker's computer whether it would play on the device `id`. This only gives the client a reason: that computer checks every
 /// choice again when it opens the device.
-pub(super) async fn check_choice(client: &Client, room: &str, id: &str) -> HttpResult<()> {
+pub(super) async fn check_choice(client: &RouteClient, room: &str, id: &str) -> HttpResult<()> {
     match client.call(GetDevices(room.into())).await {
         Ok(devices) => check(&devices, room, id),
         // The default needs no list, so a speaker can be reset while it is offline.

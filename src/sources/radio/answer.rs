@@ -5,7 +5,7 @@
 use std::io::Read;
 use std::path::Path;
 
-use super::connection::{Client, Connection, Extent};
+use super::connection::{Connection, Extent, RadioClient};
 use super::error::RadioError;
 use super::socket::ANSWER_TIMEOUT;
 use crate::address::Address;
@@ -28,7 +28,7 @@ pub(super) enum Answer {
     Audio(Box<Connection>),
     Hls(Hls),
     /// A playlist with at least one entry, and the client with the cookies that came with it.
-    List(Vec<Entry>, Client),
+    List(Vec<Entry>, RadioClient),
 }
 
 /// A stream that ffmpeg has to fetch.
@@ -50,7 +50,7 @@ pub(super) struct Entry {
 }
 
 /// Requests an address and classifies the response.
-pub(super) fn fetch(address: &Address, client: &Client) -> Result<Answer, RadioError> {
+pub(super) fn fetch(address: &Address, client: &RadioClient) -> Result<Answer, RadioError> {
     let mut connection = Connection::open(address, 0, client)?;
     let mut head = Vec::new();
     let wanted = stated_length(&connection).min(HEAD_BYTES);

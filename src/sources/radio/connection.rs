@@ -22,7 +22,7 @@ const MADE_UP_LENGTH: u64 = 999_999_999;
 
 /// The state that is carried from one request to the next.
 #[derive(Clone, Default)]
-pub(super) struct Client {
+pub(super) struct RadioClient {
     pub(super) proxies: Proxies,
     pub(super) cookies: Cookies,
     pub(super) reach: Reach,
@@ -51,7 +51,7 @@ pub(super) struct Connection {
     /// Where the redirects led.
     pub(super) address: Address,
     /// The client, with the cookies that it has received.
-    pub(super) client: Client,
+    pub(super) client: RadioClient,
     /// The media type, in lower case and without parameters.
     pub(super) kind: String,
     /// What the station calls itself.
@@ -69,7 +69,7 @@ impl Connection {
     pub(super) fn open(
         address: &Address,
         from: u64,
-        client: &Client,
+        client: &RadioClient,
     ) -> Result<Connection, RadioError> {
         let mut address = address.clone();
         let mut client = client.clone();
@@ -120,7 +120,12 @@ impl Connection {
         self.body.take_song()
     }
 
-    fn new(address: Address, client: Client, head: &Head, reader: BufReader<Socket>) -> Connection {
+    fn new(
+        address: Address,
+        client: RadioClient,
+        head: &Head,
+        reader: BufReader<Socket>,
+    ) -> Connection {
         let kind = head.text("content-type");
         let range = head.text("content-range");
         let start = range.split('-').next().unwrap_or_default();
@@ -153,7 +158,7 @@ impl Read for Connection {
 }
 
 /// Connects and sends the request.
-fn request(address: &Address, from: u64, client: &Client) -> Result<Socket, RadioError> {
+fn request(address: &Address, from: u64, client: &RadioClient) -> Result<Socket, RadioError> {
     let pinned = pin(address, client.reach)?;
     let proxy = client.proxies.choose(address)?;
     // An HTTP proxy forwards plain requests itself. Most refuse a tunnel to any port but 443.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::answer::{Answer, fetch};
-use super::connection::{Client, Connection, Extent};
+use super::connection::{Connection, Extent, RadioClient};
 use super::error::RadioError;
 use super::history::History;
 use super::mirrors::race;
@@ -34,7 +34,7 @@ pub(super) enum Rejoined {
 /// What the attempts need to know about the stream that broke off.
 pub(super) struct Broken {
     pub(super) address: Address,
-    pub(super) client: Client,
+    pub(super) client: RadioClient,
     /// Its media type.
     pub(super) kind: String,
     /// Its format starts with a header that the decoder cannot take twice.

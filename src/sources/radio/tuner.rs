@@ -6,7 +6,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use super::answer::{Answer, Entry, Hls, MAX_MIRRORS, fetch};
-use super::connection::{Client, Extent};
+use super::connection::{Extent, RadioClient};
 use super::error::RadioError;
 use super::mirrors::race;
 use super::proxy::Proxies;
@@ -35,7 +35,7 @@ pub(crate) struct Tuner {
     /// The addresses that have failed. Entries may be each other's mirrors, and a failed address should not be requested again.
     failed: HashSet<Address>,
     lists: usize,
-    client: Client,
+    client: RadioClient,
     listener: Listener,
     /// Carries the response with which a stream continues if it needs a new decoder. Each stream gets a clone; see [`Stream::new`].
     successor_to: Sender<(Route, Answer)>,
@@ -68,10 +68,10 @@ impl Tuner {
             untried: None,
             failed: HashSet::new(),
             lists: 0,
-            client: Client {
+            client: RadioClient {
                 proxies: Proxies::read(variable),
                 reach,
-                ..Client::default()
+                ..RadioClient::default()
             },
             listener,
             successor_to,

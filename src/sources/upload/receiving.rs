@@ -16,7 +16,7 @@ use super::spool::{Spool, SpoolError};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::body::check_upload;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::limits::Limits;
 use crate::api::http::response::HttpResult;
 use lanradio_sys::terminal::sanitize;
@@ -38,7 +38,7 @@ pub(crate) fn name_of(name: &str) -> String {
     clip(sanitize(last).trim(), MAX_NAME_BYTES).to_owned()
 }
 
-impl Client {
+impl RouteClient {
     /// Receives a file of up to `max_bytes`, if `may_upload` succeeds. It counts as an upload until the permit is dropped.
     pub(crate) async fn spool(
         &self,

@@ -1,7 +1,7 @@
 //! The commands that play from the library.
 
 use crate::api::command::Command;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::title_of;
 use crate::error::AppError;
 use crate::library::commands::with_library_advice;
@@ -16,7 +16,7 @@ use lanradio_sys::terminal::sanitize;
 ///
 /// # Errors
 /// If no node is running, or the request is refused.
-pub(crate) fn run(client: &mut Client<'_>, body: &EnqueueBody) -> Result<(), AppError> {
+pub(crate) fn run(client: &mut CommandClient<'_>, body: &EnqueueBody) -> Result<(), AppError> {
     let response = client.ask_site(EnqueueBody::endpoint().at_station(client.station()), body);
     report(
         client,
@@ -31,7 +31,7 @@ pub(crate) fn run(client: &mut Client<'_>, body: &EnqueueBody) -> Result<(), App
 /// # Errors
 /// If no node is running, or the request is refused.
 pub(crate) fn find(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     words: &str,
     place: Option<Place>,
 ) -> Result<(), AppError> {
@@ -50,7 +50,7 @@ pub(crate) fn find(
 ///
 /// # Errors
 /// If no node is running, or the request is refused.
-pub(crate) fn undo(client: &mut Client<'_>) -> Result<(), AppError> {
+pub(crate) fn undo(client: &mut CommandClient<'_>) -> Result<(), AppError> {
     let response = client.ask_site(Undo::endpoint().at_station(client.station()), &Undo {});
     report(
         client,
@@ -61,7 +61,7 @@ pub(crate) fn undo(client: &mut Client<'_>) -> Result<(), AppError> {
 }
 
 /// The id of the song with this number in `lanradio queue`; `None` if the queue is shorter, or nothing is on air.
-fn song_at(client: &mut Client<'_>, number: usize) -> Option<String> {
+fn song_at(client: &mut CommandClient<'_>, number: usize) -> Option<String> {
     let selection = Selection {
         offset: number.saturating_sub(1),
         limit: Some(1),
@@ -73,7 +73,7 @@ fn song_at(client: &mut Client<'_>, number: usize) -> Option<String> {
     queue.songs.first().map(|song| song.id.to_string())
 }
 
-fn report(client: &mut Client<'_>, verb: &str, added: &Added) {
+fn report(client: &mut CommandClient<'_>, verb: &str, added: &Added) {
     let first = sanitize(&title_of(&added.title, &added.artist));
     client.console.note(&match added.added {
         0 => "the station had no music before, so its new songs are removed".into(),

@@ -1,14 +1,14 @@
 //! The `status`, `dismiss` and `stop` commands.
 
 use crate::api::endpoint::Timeout;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::problem::Problem;
 use crate::monitor::status::{Missing, NodeStatus, StationStatus};
 use crate::monitor::status::{STATUS, StatusQuery};
 use crate::monitor::table::{TITLES, table};
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::station::routes::reading::{DISMISS, DismissQuery, STOP};
 use lanradio_sys::sockets::Join;
@@ -34,7 +34,7 @@ pub struct Status {
 impl Status {
     /// Fetches the status with only as many upcoming songs as `form` shows.
     pub(crate) fn for_form(
-        client: &mut Client<'_>,
+        client: &mut CommandClient<'_>,
         form: Form,
     ) -> Result<Option<Status>, AppError> {
         let (limit, timeout) = match form {
@@ -89,13 +89,13 @@ impl Status {
 /// # Errors
 /// If no station is heard, its leader does not answer, or no listener with that name is missing.
 pub fn dismiss(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     name: Option<&str>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     let query = DismissQuery {
         name: name.map(Into::into),
     };
@@ -114,12 +114,12 @@ pub fn dismiss(
 /// # Errors
 /// If no station is heard, or its leader refuses or does not answer.
 pub fn stop_at(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     if client.ask_leader(STOP, &())?.is_some() {
         console.note("stopped the music in every room of the station");
     }

@@ -2,12 +2,12 @@
 
 use std::net::SocketAddr;
 
-use crate::client::Client;
 use crate::client::ClientError;
+use crate::client::CommandClient;
 use crate::client::find::find_nodes;
 use crate::console::Console;
 use crate::error::AppError;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Rooms;
 use crate::station::routes::reading::ROOMS;
@@ -21,12 +21,12 @@ use lanradio_wire::keys::Password;
 /// # Errors
 /// If there is no such page, or no node answers.
 pub fn find(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<Option<String>, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     // The key goes into the URL's fragment, which browsers do not send to the server.
     let password = target
         .passphrase
@@ -61,13 +61,13 @@ pub fn find(
 }
 
 /// Probes this computer's own address on the ports that the station's nodes may use. Most of them are closed.
-fn of_this_computer(client: &Client<'_>) -> Option<SocketAddr> {
+fn of_this_computer(client: &CommandClient<'_>) -> Option<SocketAddr> {
     let own = client.session.system.sockets.local_addr();
     ports::of_nodes(client.session.group.port())
         .find_map(|port| page_at(at_port(own, port), client))
 }
 
-fn of_any_node(client: &mut Client<'_>) -> Option<SocketAddr> {
+fn of_any_node(client: &mut CommandClient<'_>) -> Option<SocketAddr> {
     let mut nodes = find_nodes(client.session).into_iter();
     nodes.find_map(|node| page_at(node, client).filter(|page| is_reachable(*page, node)))
 }
@@ -77,7 +77,7 @@ fn is_reachable(page: SocketAddr, node: SocketAddr) -> bool {
     !page.ip().is_loopback() || node.ip().is_loopback()
 }
 
-fn page_at(addr: SocketAddr, client: &Client<'_>) -> Option<SocketAddr> {
+fn page_at(addr: SocketAddr, client: &CommandClient<'_>) -> Option<SocketAddr> {
     page_of(&client.probe(addr, ROOMS, &())?)
 }
 

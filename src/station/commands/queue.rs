@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use crate::api::command::Command;
 use crate::api::endpoint::Timeout;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::console::{Console, title_of};
 use crate::error::AppError;
 use crate::monitor::health_details::of_length;
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::station::news::Queue;
 use crate::station::routes::commands::{
@@ -66,13 +66,13 @@ pub enum SeekTo {
 /// # Errors
 /// If no station is heard, or its leader does not answer.
 pub fn show(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     as_json: bool,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     let Some(response) = client.ask_station(QUEUE.within(Timeout::List), &Selection::default())?
     else {
         return Ok(String::new());
@@ -89,13 +89,13 @@ pub fn show(
 /// # Errors
 /// If no station is heard, its leader refuses or does not answer, or no song has that number.
 pub(crate) fn change(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     command: &QueueCommand,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     let mut songs = Numbers::default();
     for number in command.numbers() {
         if songs.lacks(number) {
@@ -125,7 +125,7 @@ pub(crate) fn change(
 }
 
 /// Asks whether a seek is still pending. It has been accepted, so a failure here is no failure of the command.
-fn fetch_seek_note(client: &mut Client<'_>) -> Option<String> {
+fn fetch_seek_note(client: &mut CommandClient<'_>) -> Option<String> {
     let no_songs = Selection {
         limit: Some(0),
         ..Selection::default()
@@ -226,7 +226,7 @@ impl Numbers {
 
 /// Sends the API's commands for `command`. Returns false if Ctrl-C came first.
 fn carry_out(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     command: &QueueCommand,
     songs: &Numbers,
 ) -> Result<bool, AppError> {
@@ -262,7 +262,7 @@ fn carry_out(
     }
 }
 
-fn send(client: &mut Client<'_>, command: &impl Command) -> Result<bool, AppError> {
+fn send(client: &mut CommandClient<'_>, command: &impl Command) -> Result<bool, AppError> {
     Ok(client.command_station(command)?.is_some())
 }
 

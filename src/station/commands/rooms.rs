@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use crate::api::error::RequestError;
 use crate::api::volume::VolumeFields;
-use crate::client::Client;
 use crate::client::ClientError;
+use crate::client::CommandClient;
 use crate::console::Console;
 use crate::error::AppError;
 use crate::monitor::status::{NodeStatus, StationStatus};
 use crate::monitor::status::{STATUS, StatusQuery};
-use crate::network::session::{CommonConfig, Session};
+use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
 use crate::site;
 use crate::site::report::{Report, Room};
@@ -33,14 +33,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// # Errors
 /// If no room is found, or the leader or the room does not answer.
 pub fn volume(
-    config: &CommonConfig,
+    config: &NetworkConfig,
     target: &Target,
     room: Option<&str>,
     change: Option<VolumeChange>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut session = Session::begin(config, target, Join::CONTROL, console)?;
-    let client = &mut Client::new(&mut session, console);
+    let client = &mut CommandClient::new(&mut session, console);
     let text = list_or_change(client, room, change)?;
     // After Ctrl-C, the change may not have been sent.
     if let Some(change) = change.filter(|_| !client.session.system.signals.stop_asked()) {
@@ -54,7 +54,7 @@ pub fn volume(
 
 /// A warning if the volume limit has cut a change short.
 fn exceeded_limit(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     room: Option<&str>,
     change: VolumeChange,
 ) -> Option<String> {
@@ -89,7 +89,7 @@ fn confirmation(room: Option<&str>, change: VolumeChange) -> String {
 }
 
 fn list_or_change(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     room: Option<&str>,
     change: Option<VolumeChange>,
 ) -> Result<String, AppError> {
@@ -146,7 +146,7 @@ fn list_or_change(
 
 /// Lists or changes the volume through the site instead of a leader; `None` if the site has no such room.
 fn in_site(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     room: Option<&str>,
     change: Option<VolumeChange>,
 ) -> Option<Result<String, AppError>> {

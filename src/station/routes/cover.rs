@@ -10,7 +10,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 #[cfg(test)]
 use crate::api::schema::LongId;
@@ -52,7 +52,7 @@ pub(super) fn describe(api: &mut Description) {
 
 /// `GET /api/v1/songs/{id}/cover`.
 async fn cover(
-    client: Client,
+    client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     Path(song): Path<String>,
     request: HeaderMap,
@@ -63,7 +63,7 @@ async fn cover(
 
 /// `GET /api/v1/stations/{station}/songs/{id}/cover`. This node may be in that station, so it looks in its own queue first.
 async fn cover_at(
-    client: Client,
+    client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     Path((station, song)): Path<(String, String)>,
     request: HeaderMap,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, NO_STORE, content, json};
 use crate::station::request::GetOnAir;
 use lanradio_wire::{Slot, StationId};
@@ -40,7 +40,7 @@ struct StationTime {
 }
 
 /// `GET /api/v1/time`.
-async fn time(client: Client) -> HttpResult {
+async fn time(client: RouteClient) -> HttpResult {
     let on_air = client
         .call(GetOnAir::default())
         .await?
@@ -63,7 +63,7 @@ struct SoundQuery {
 
 /// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
 /// prefixed with its length (u16).
-async fn sound(client: Client, Query(query): Query<SoundQuery>) -> HttpResult {
+async fn sound(client: RouteClient, Query(query): Query<SoundQuery>) -> HttpResult {
     let station = query
         .station
         .and_then(|id| u32::from_str_radix(&id, 16).ok())

@@ -16,7 +16,7 @@ use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_request, fields_of};
 use crate::api::http::body::{self, Unread};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::json;
 use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
 use crate::monitor::metrics;
@@ -118,35 +118,38 @@ struct Accepted {
 }
 
 /// `GET /status`.
-async fn status(client: Client, Query(StatusQuery { limit }): Query<StatusQuery>) -> HttpResult {
+async fn status(
+    client: RouteClient,
+    Query(StatusQuery { limit }): Query<StatusQuery>,
+) -> HttpResult {
     Ok(long_json(client.call(GetStatus { limit }).await?).await)
 }
 
 /// `GET /programme`.
-async fn programme(client: Client) -> HttpResult {
+async fn programme(client: RouteClient) -> HttpResult {
     Ok(long_json(client.call(GetProgramme).await?).await)
 }
 
 /// `GET /api/v1/queue`.
-async fn queue(client: Client, Query(selection): Query<Selection>) -> HttpResult {
+async fn queue(client: RouteClient, Query(selection): Query<Selection>) -> HttpResult {
     let queue = client.call(GetQueue).await?;
     Ok(long_json(queue.to_json(&selection, queue.at)).await)
 }
 
 /// `GET /api/v1/rooms`.
-async fn rooms(client: Client) -> HttpResult {
+async fn rooms(client: RouteClient) -> HttpResult {
     client.call_for_json(GetRooms).await
 }
 
 /// `GET /metrics`.
-async fn metrics(client: Client) -> HttpResult {
+async fn metrics(client: RouteClient) -> HttpResult {
     let of_station = client.call(GetMetrics).await?;
     let of_site = metrics::problems(&client.call(GetSite).await?.problems);
     Ok(content(metrics::KIND, of_station + &of_site))
 }
 
 /// `POST /stop`.
-async fn stop(client: Client, uri: Uri, body: Body) -> HttpResult {
+async fn stop(client: RouteClient, uri: Uri, body: Body) -> HttpResult {
     check_request(&uri, &unexpected(&client, body).await, &[], &[])?;
     client.call(Stop).await?;
     Ok(json(&Stopped { stopped: true }))
@@ -154,7 +157,7 @@ async fn stop(client: Client, uri: Uri, body: Body) -> HttpResult {
 
 /// `POST /dismiss`.
 async fn dismiss(
-    client: Client,
+    client: RouteClient,
     Query(query): Query<DismissQuery>,
     uri: Uri,
     body: Body,
@@ -166,7 +169,7 @@ async fn dismiss(
 }
 
 /// The body of a request that should have none. It counts as empty if it cannot be read.
-async fn unexpected(client: &Client, given: Body) -> Vec<u8> {
+async fn unexpected(client: &RouteClient, given: Body) -> Vec<u8> {
     let limits = client.shared.limits;
     let bytes = tokio::time::timeout(limits.idle, body::read(given, limits.body_bytes)).await;
     bytes.ok().and_then(Result::ok).unwrap_or_default()
@@ -174,7 +177,7 @@ async fn unexpected(client: &Client, given: Body) -> Vec<u8> {
 
 /// `GET /plan/{digest}`.
 async fn plan(
-    client: Client,
+    client: RouteClient,
     Path(digest): Path<String>,
     Query(query): Query<PlanQuery>,
 ) -> HttpResult {
@@ -192,7 +195,7 @@ async fn plan(
 }
 
 /// `POST /queue` and `POST /programme`.
-async fn propose(client: Client, format: ProposalFormat, body: Body) -> HttpResult {
+async fn propose(client: RouteClient, format: ProposalFormat, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
         Ok(Ok(bytes)) => {

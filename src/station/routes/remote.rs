@@ -8,7 +8,7 @@ use crate::api::command::{Received, Route};
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content};
 use crate::site::request::{ForwardCommand, ForwardQuery};
 use crate::site::routes::station_name;
@@ -33,7 +33,7 @@ pub(super) fn describe(api: &mut Description) {
 
 /// `GET /api/v1/stations/{station}/queue`.
 async fn queue(
-    client: Client,
+    client: RouteClient,
     Path(station): Path<String>,
     RawQuery(query): RawQuery,
 ) -> HttpResult {

@@ -15,7 +15,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, content};
 #[cfg(test)]
 use crate::api::schema::LongId;
@@ -55,7 +55,7 @@ struct TrackQuery {
 
 /// `GET /tracks/{id}` and `GET /tracks/{id}.opus`.
 async fn track(
-    client: Client,
+    client: RouteClient,
     Path(name): Path<String>,
     query: Result<Query<TrackQuery>, QueryRejection>,
 ) -> HttpResult {
@@ -72,7 +72,7 @@ async fn track(
     }
 }
 
-impl Client {
+impl RouteClient {
     /// Streams a track as an Ogg Opus file. The file is assembled on this thread, because an hour of music would make the node miss its
     /// deadlines.
     async fn file(self, track: TrackId) -> HttpResult {
@@ -171,7 +171,7 @@ impl Client {
 /// What comes after a piece of a growing track.
 enum Next {
     /// Another piece, and the index of the frame after it.
-    Piece(Client, Vec<u8>, u64),
+    Piece(RouteClient, Vec<u8>, u64),
     /// The whole track has been sent.
     Complete,
     /// The track is incomplete, but no more frames have arrived.

@@ -21,7 +21,7 @@ use crate::api::code::ErrorCode;
 use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_query, fields_of};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::no_such_path;
 use crate::api::http::response::{HttpResult, content, refused};
 use crate::library::service::{Input, SiteLibrary, lasting};
@@ -80,7 +80,7 @@ struct UploadQuery {
 
 /// `POST /api/v1/songs?name=NAME`, or `PUT` with the name at the end of the path.
 async fn upload(
-    client: Client,
+    client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     name: Option<Path<String>>,
     Query(query): Query<UploadQuery>,
@@ -103,7 +103,7 @@ async fn upload(
 
 /// Receives a song, and hands it to the node. Returns the receiver of its progress.
 async fn accept(
-    client: &Client,
+    client: &RouteClient,
     library: SiteLibrary,
     name: &str,
     place: Place,

@@ -7,7 +7,7 @@ use jiff::civil::Date;
 
 use super::requests::{edit, refusal, report};
 use super::tables;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::timetable::routes::commands::{AssignDays, Silence, UnassignDays, Words};
 use lanradio_timetable::{Days, Refusal, parse_date};
@@ -34,7 +34,7 @@ impl FromStr for Day {
 
 /// Gives days a type. Each of `days` is a [`Day`], a range of dates, or weekdays.
 pub(super) fn assign(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     day_type: String,
     days: Vec<String>,
     label: Option<String>,
@@ -52,7 +52,7 @@ pub(super) fn assign(
 }
 
 /// Undoes [`assign`]. Nothing changes unless all of the days have a type.
-pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), AppError> {
+pub(super) fn unassign(client: &mut CommandClient<'_>, all: Vec<String>) -> Result<(), AppError> {
     let special = report(client)?.special_days;
     let mut assigned = BTreeSet::new();
     for word in with_dates(client, all)? {
@@ -74,7 +74,11 @@ pub(super) fn unassign(client: &mut Client<'_>, all: Vec<String>) -> Result<(), 
 }
 
 /// Silences the bells of a day, or restores them if `is_on` is false.
-pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<(), AppError> {
+pub(super) fn silence(
+    client: &mut CommandClient<'_>,
+    day: Day,
+    is_on: bool,
+) -> Result<(), AppError> {
     let date = date_of(client, day)?;
     let command = Silence {
         date: Some(date),
@@ -92,7 +96,7 @@ pub(super) fn silence(client: &mut Client<'_>, day: Day, is_on: bool) -> Result<
 }
 
 /// Replaces "today" and "tomorrow" with their dates.
-fn with_dates(client: &mut Client<'_>, words: Vec<String>) -> Result<Vec<String>, AppError> {
+fn with_dates(client: &mut CommandClient<'_>, words: Vec<String>) -> Result<Vec<String>, AppError> {
     let with_date = |word: String| match word.parse() {
         Ok(day) => date_of(client, day).map(|date| date.to_string()),
         Err(_) => Ok(word),
@@ -101,7 +105,7 @@ fn with_dates(client: &mut Client<'_>, words: Vec<String>) -> Result<Vec<String>
 }
 
 /// The date of a day, by the site's clock.
-pub(super) fn date_of(client: &mut Client<'_>, day: Day) -> Result<Date, AppError> {
+pub(super) fn date_of(client: &mut CommandClient<'_>, day: Day) -> Result<Date, AppError> {
     let date = match day {
         Day::Today => report(client)?.today,
         Day::Tomorrow => report(client)?.today.and_then(|date| date.tomorrow().ok()),

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::requests::{discard_sounds, name_of, read, refusal, report, upload_sound, warn_of_edit};
 use super::{has_sound, previews, question, report_added, sound_name};
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::timetable::imports::{CalendarQuery, SheetImport, SheetQuery};
 use crate::timetable::report::Report;
@@ -41,7 +41,7 @@ pub(crate) struct Calendar {
 }
 
 /// Imports a spreadsheet with its sounds, and returns what the command prints.
-pub(super) fn sheet(client: &mut Client<'_>, task: &Sheet) -> Result<String, AppError> {
+pub(super) fn sheet(client: &mut CommandClient<'_>, task: &Sheet) -> Result<String, AppError> {
     let bytes = read(&task.file, spreadsheet::MAX_BYTES)?;
     let before = report(client)?;
     let mut stored = Vec::new();
@@ -60,7 +60,7 @@ pub(super) fn sheet(client: &mut Client<'_>, task: &Sheet) -> Result<String, App
 }
 
 /// Imports a calendar, and returns what the command prints.
-pub(super) fn calendar(client: &mut Client<'_>, task: Calendar) -> Result<String, AppError> {
+pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result<String, AppError> {
     let bytes = read(&task.file, ics::MAX_BYTES)?;
     let query = CalendarQuery {
         file: Some(name_of(&task.file)).filter(|name| name != "-"),
@@ -102,7 +102,7 @@ pub(super) fn calendar(client: &mut Client<'_>, task: Calendar) -> Result<String
 
 /// Sends the sounds and then the spreadsheet. The sounds that the site did not have are added to `stored`.
 fn send_sheet(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     task: &Sheet,
     bytes: Vec<u8>,
     site: &Report,
@@ -149,7 +149,7 @@ fn send_sheet(
 
 /// Asks the user, if the import would remove any rule.
 fn confirm_removal(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     query: &SheetQuery,
     bytes: &[u8],
     site: &Report,

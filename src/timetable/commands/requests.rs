@@ -7,7 +7,7 @@ use std::path::Path;
 use jiff::Timestamp;
 
 use crate::api::command::Command;
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::error::AppError;
 use crate::timetable::report::{Done, Report};
 use crate::timetable::request::MAX_SOUND_FILE_BYTES;
@@ -16,13 +16,13 @@ use crate::timetable::routes::{Period, SCHEDULE, SOUNDS, SoundQuery};
 use lanradio_sys::terminal::sanitize;
 
 /// The time by this computer's clock.
-pub(super) fn now(client: &Client<'_>) -> Timestamp {
+pub(super) fn now(client: &CommandClient<'_>) -> Timestamp {
     let (_, wall_us) = client.session.system.clock.now_with_wall_us();
     Timestamp::from_microsecond(wall_us as i64).unwrap_or_default()
 }
 
 /// The timetable, without any day's events.
-pub(super) fn report(client: &mut Client<'_>) -> Result<Report, AppError> {
+pub(super) fn report(client: &mut CommandClient<'_>) -> Result<Report, AppError> {
     client.call(
         SCHEDULE,
         &Period {
@@ -34,7 +34,7 @@ pub(super) fn report(client: &mut Client<'_>) -> Result<Report, AppError> {
 
 /// Sends an edit, and shows its warnings.
 pub(super) fn edit(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     command: &impl Command<Response = Done>,
 ) -> Result<(), AppError> {
     let done = client.command(command)?;
@@ -44,7 +44,7 @@ pub(super) fn edit(
 
 /// Stores the sound in `file`, and returns the name that it got.
 pub(super) fn upload_sound(
-    client: &mut Client<'_>,
+    client: &mut CommandClient<'_>,
     file: &Path,
     name: &str,
     replaces: bool,
@@ -59,7 +59,7 @@ pub(super) fn upload_sound(
 }
 
 /// Removes the sounds that were stored for an edit that was then refused.
-pub(super) fn discard_sounds(client: &mut Client<'_>, names: Vec<String>) {
+pub(super) fn discard_sounds(client: &mut CommandClient<'_>, names: Vec<String>) {
     for name in names {
         // Ignore a failure: the refusal is the error to report.
         let _ = client.command(&RemoveSound { name });
@@ -67,7 +67,7 @@ pub(super) fn discard_sounds(client: &mut Client<'_>, names: Vec<String>) {
 }
 
 /// Shows the warnings about an edit.
-pub(super) fn warn_of_edit(client: &mut Client<'_>, done: &Done) {
+pub(super) fn warn_of_edit(client: &mut CommandClient<'_>, done: &Done) {
     client.warn_of(&done.warnings);
     if !done.applied {
         let why =

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::tables;
 use crate::api::endpoint::{Timeout, UNNAMED};
-use crate::client::Client;
+use crate::client::CommandClient;
 use crate::monitor::problem::{Code, Problem};
 use crate::site::commands::survey::{List, Survey};
 use crate::site::commands::table::table;
@@ -16,7 +16,11 @@ use lanradio_sys::system::console::quoted;
 use lanradio_wire::directory::is_same_name;
 
 /// Returns the output of `status` while nothing is on air. It may be empty.
-pub(crate) fn idle_status(client: &mut Client<'_>, report: &Report, as_json: bool) -> String {
+pub(crate) fn idle_status(
+    client: &mut CommandClient<'_>,
+    report: &Report,
+    as_json: bool,
+) -> String {
     if as_json {
         let fields = site_fields(report);
         if fields.is_empty() {
@@ -70,7 +74,7 @@ pub(crate) fn idle_advice(report: &Report, station: Option<&str>) -> Option<Stri
 }
 
 /// The timetable's next events; empty if there are none, or no node reports them promptly.
-fn upcoming(client: &mut Client<'_>, report: &Report) -> String {
+fn upcoming(client: &mut CommandClient<'_>, report: &Report) -> String {
     if report.timetable.rules == 0 {
         return String::new();
     }
@@ -87,7 +91,7 @@ fn upcoming(client: &mut Client<'_>, report: &Report) -> String {
 }
 
 /// Returns the output of `status` for a station that is on air.
-pub(crate) fn with_site(client: &mut Client<'_>, status: &Status, form: Form) -> String {
+pub(crate) fn with_site(client: &mut CommandClient<'_>, status: &Status, form: Form) -> String {
     let survey = Survey::take(client, Timeout::Optional);
     let text = status.text_with(known_problems(&survey, status.predates_sites()), form);
     let report = survey.report;

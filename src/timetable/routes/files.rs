@@ -14,7 +14,7 @@ use crate::api::error::{RequestError, invalid};
 use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::body::{Unread, read};
 use crate::api::http::body::{check_upload, command_number};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, content};
 use crate::monitor::problem::Condition;
 use crate::station::routes::upload::is_on;
@@ -35,7 +35,7 @@ use lanradio_wire::directory::is_same_name;
 struct Parameters(Vec<(String, String)>);
 
 /// `GET /api/v1/schedule/export`.
-pub(super) async fn export(client: Client) -> HttpResult {
+pub(super) async fn export(client: RouteClient) -> HttpResult {
     let (table, _) = work::table(&client).await?;
     let file = off_thread(move || spreadsheet::write(&table.rules)).await?;
     let name = HeaderValue::from_static("attachment; filename=\"timetable.csv\"");
@@ -44,7 +44,12 @@ pub(super) async fn export(client: Client) -> HttpResult {
 }
 
 /// `POST /api/v1/schedule/import`.
-pub(super) async fn import(client: Client, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
+pub(super) async fn import(
+    client: RouteClient,
+    uri: Uri,
+    headers: HeaderMap,
+    body: Body,
+) -> HttpResult {
     let file = receive(&client, &headers, body, spreadsheet::MAX_BYTES).await;
     let given = Parameters::of::<SheetQuery>(&uri)?.sheet()?;
     add_rules(&client, file?, given).await
@@ -52,7 +57,7 @@ pub(super) async fn import(client: Client, uri: Uri, headers: HeaderMap, body: B
 
 /// `POST /api/v1/schedule/import/preview`.
 pub(super) async fn preview_import(
-    client: Client,
+    client: RouteClient,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
@@ -68,7 +73,7 @@ pub(super) async fn preview_import(
 
 /// `POST /api/v1/schedule/holidays`.
 pub(super) async fn holidays(
-    client: Client,
+    client: RouteClient,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
@@ -80,7 +85,7 @@ pub(super) async fn holidays(
 
 /// `POST /api/v1/schedule/holidays/preview`.
 pub(super) async fn preview_holidays(
-    client: Client,
+    client: RouteClient,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
@@ -94,7 +99,7 @@ pub(super) async fn preview_holidays(
     assign_days(&client, file?, given).await
 }
 
-async fn add_rules(client: &Client, file: Vec<u8>, given: SheetQuery) -> HttpResult {
+async fn add_rules(client: &RouteClient, file: Vec<u8>, given: SheetQuery) -> HttpResult {
     let (table, _) = work::table(client).await?;
     let query = given.clone();
     let (rules, mut import) = off_thread(move || compare_sheet(&file, &query, &table)).await??;
@@ -171,7 +176,7 @@ fn compare_sheet(
 }
 
 /// The warnings about the music, the rooms and the stations of rules that are not added yet.
-async fn review(client: &Client, mut rules: Vec<Rule>) -> Result<Vec<String>, RequestError> {
+async fn review(client: &RouteClient, mut rules: Vec<Rule>) -> Result<Vec<String>, RequestError> {
     let mut warnings = client.call(CheckMusic(rules.clone())).await?;
     let situation = client.call(GetSituation).await?;
     off_thread(move || {
@@ -188,7 +193,7 @@ async fn review(client: &Client, mut rules: Vec<Rule>) -> Result<Vec<String>, Re
     .await
 }
 
-async fn assign_days(client: &Client, file: Vec<u8>, given: CalendarQuery) -> HttpResult {
+async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) -> HttpResult {
     let mappings = given.map.iter().map(|text| text.parse());
     let options = Options {
         name: given.calendar,
@@ -230,7 +235,7 @@ async fn assign_days(client: &Client, file: Vec<u8>, given: CalendarQuery) -> Ht
 
 /// Reads a file of up to `limit_bytes`. Refuses clients that are not staff, and requests that a plain HTML form could have sent.
 async fn receive(
-    client: &Client,
+    client: &RouteClient,
     headers: &HeaderMap,
     body: Body,
     limit_bytes: usize,

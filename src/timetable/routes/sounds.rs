@@ -16,7 +16,7 @@ use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_query, fields_of};
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
 #[cfg(test)]
 use crate::api::schema::LongId;
@@ -65,7 +65,7 @@ pub(super) fn describe(api: &mut Description) {
 }
 
 async fn upload(
-    client: Client,
+    client: RouteClient,
     Query(query): Query<SoundQuery>,
     uri: Uri,
     headers: HeaderMap,
@@ -82,7 +82,7 @@ async fn upload(
 }
 
 async fn store(
-    client: &Client,
+    client: &RouteClient,
     query: &SoundQuery,
     headers: &HeaderMap,
     pieces: &mut BodyDataStream,
@@ -108,7 +108,7 @@ async fn store(
         .await
 }
 
-async fn copy(client: Client, Path(id): Path<String>) -> HttpResult {
+async fn copy(client: RouteClient, Path(id): Path<String>) -> HttpResult {
     let id = id.parse().map_err(|_| {
         RequestError::new(
             ErrorCode::NotFound,

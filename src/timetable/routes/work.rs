@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use crate::api::command::{Context, Group, Ignored};
 use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
-use crate::api::http::client::Client;
+use crate::api::http::client::RouteClient;
 use crate::api::http::response::json;
 use crate::monitor::problem::Condition;
 use crate::timetable::report::{Done, Event};
@@ -40,7 +40,9 @@ pub(super) enum Concern {
 }
 
 /// The timetable, and today's date if the time is trusted.
-pub(super) async fn table(client: &Client) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
+pub(super) async fn table(
+    client: &RouteClient,
+) -> Result<(Arc<Timetable>, Option<Date>), RequestError> {
     let (table, now) = client.call(GetTimetable).await?;
     let today = now.map(|now| zone_of(&table).to_datetime(now).date());
     Ok((table, today))
@@ -57,7 +59,7 @@ pub(super) async fn edit(
 
 /// Makes the edit with this `number`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
 pub(super) async fn apply(
-    client: &Client,
+    client: &RouteClient,
     number: u64,
     edit: Edit,
     notes: Vec<String>,

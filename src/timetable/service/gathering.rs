@@ -12,7 +12,7 @@ use jiff::Timestamp;
 
 use crate::api::request::Reply;
 use crate::key::passphrase::Passphrase;
-use crate::network::http_client::{Client, Home, Job};
+use crate::network::http_client::{Home, HttpClient, Job};
 use crate::timetable::report::{self, Bell, Log};
 use crate::timetable::request::OwnLog;
 use lanradio_core::site::{Member, View};
@@ -105,7 +105,7 @@ impl Gathering {
         for _ in 0..waiting.len().min(MAX_PARALLEL) {
             let waiting = waiting.clone();
             let done = done.clone();
-            let mut client = Client::new(passphrase.cloned());
+            let mut client = HttpClient::new(passphrase.cloned());
             drop(thread::spawn("bell log fetch", move || {
                 for (index, job) in waiting.try_iter() {
                     let bytes = client.fetch(home, &job, u32::MAX).unwrap_or_default();

@@ -36,13 +36,13 @@ pub(super) struct Trials {
 }
 
 struct Waiting {
-    client: Client,
+    purpose: TrialPurpose,
     sound: String,
     deadline: Instant,
 }
 
 /// What a sound is tried for.
-enum Client {
+enum TrialPurpose {
     Bell(Box<Rule>, Reply<Trial>),
     TestSound(Call<TestSound>),
 }
@@ -57,7 +57,7 @@ impl Trials {
         now: Instant,
     ) {
         self.push(
-            Client::Bell(Box::new(rule.clone()), reply),
+            TrialPurpose::Bell(Box::new(rule.clone()), reply),
             sound,
             now + TIMEOUT,
         );
@@ -65,7 +65,7 @@ impl Trials {
 
     /// Likewise for the room that the request names.
     pub(super) fn handle_test_sound(&mut self, call: Call<TestSound>, sound: &str, now: Instant) {
-        self.push(Client::TestSound(call), sound, now + TEST_TIMEOUT);
+        self.push(TrialPurpose::TestSound(call), sound, now + TEST_TIMEOUT);
     }
 
     pub(super) fn handle_timeout(
@@ -80,23 +80,23 @@ impl Trials {
         };
         for trial in self.waiting.extract_if(.., is_due) {
             let Some(packets) = sounds.get(&trial.sound) else {
-                trial.client.refuse(RequestError::System(format!(
+                trial.purpose.refuse(RequestError::System(format!(
                     "this computer does not have the sound {} yet; try again, or see the warnings of lanradio schedule",
                     sanitize(&trial.sound)
                 )));
                 continue;
             };
-            match (trial.client.audience(site), trial.client) {
-                (Ok(audience), Client::Bell(_, reply)) => {
+            match (trial.purpose.audience(site), trial.purpose) {
+                (Ok(audience), TrialPurpose::Bell(_, reply)) => {
                     let rooms = sanitized(&audience.reached(&[]));
                     let warnings = sanitized(&audience.warnings(&[]));
                     let reply = reply.map(|()| Trial::Bell { rooms, warnings });
                     outputs.push_back(Output::Announce(audience, packets.to_vec(), reply));
                 }
-                (Ok(audience), Client::TestSound(call)) => {
+                (Ok(audience), TrialPurpose::TestSound(call)) => {
                     outputs.push_back(Output::TestSound(audience, packets.to_vec(), call.reply));
                 }
-                (Err(error), client) => client.refuse(error),
+                (Err(error), purpose) => purpose.refuse(error),
             }
         }
     }
@@ -105,30 +105,30 @@ impl Trials {
         self.waiting.iter().map(|trial| trial.deadline).min()
     }
 
-    fn push(&mut self, client: Client, sound: &str, deadline: Instant) {
+    fn push(&mut self, purpose: TrialPurpose, sound: &str, deadline: Instant) {
         if self.waiting.len() == MAX_WAITING {
-            return client.refuse(RequestError::TooManyRequests);
+            return purpose.refuse(RequestError::TooManyRequests);
         }
         self.waiting.push(Waiting {
-            client,
+            purpose,
             sound: sound.into(),
             deadline,
         });
     }
 }
 
-impl Client {
+impl TrialPurpose {
     fn audience(&self, site: &Site) -> Result<Audience, RequestError> {
         match self {
-            Client::Bell(rule, _) => audience_of(rule, site),
-            Client::TestSound(call) => speakers_of(&call.request.0, site),
+            TrialPurpose::Bell(rule, _) => audience_of(rule, site),
+            TrialPurpose::TestSound(call) => speakers_of(&call.request.0, site),
         }
     }
 
     fn refuse(self, error: RequestError) {
         match self {
-            Client::Bell(_, reply) => reply.refuse(error),
-            Client::TestSound(call) => call.reply.refuse(error),
+            TrialPurpose::Bell(_, reply) => reply.refuse(error),
+            TrialPurpose::TestSound(call) => call.reply.refuse(error),
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::error::AppError;
 use crate::library::link::LibraryLink;
 use crate::library::service::SiteLibrary;
 use crate::network::http_client::{Fetched, Job};
-use crate::network::session::{Clocks, CommonConfig, Platform, Session};
+use crate::network::session::{Clocks, NetworkConfig, Platform, Session};
 use crate::network::target::{Station, Target};
 use crate::notice::{Line, Notice};
 use crate::output::speaker::Speaker;
@@ -129,7 +129,7 @@ impl Host {
             sound_encoder: Box::new(SilentSounds::new()),
             servers: servers.clone(),
         };
-        let common = CommonConfig {
+        let network_config = NetworkConfig {
             group: GROUP,
             interface: None,
             ttl: 1,
@@ -147,7 +147,7 @@ impl Host {
             },
             passphrase: flags.passphrase.clone(),
         };
-        let mut session = Session::new(system, &common, &target, name, now).unwrap();
+        let mut session = Session::new(system, &network_config, &target, name, now).unwrap();
         session.system.move_to(session.group);
         let mut services = Services::new(session, config, role, sources, parts).unwrap();
         services.begin();

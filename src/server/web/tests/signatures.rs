@@ -37,7 +37,7 @@ fn a_full_queue_arrives_whole_with_and_without_a_signature() {
             addr,
             media_port: u16::MAX,
         };
-        let body = http_client::Client::new(passphrase)
+        let body = http_client::HttpClient::new(passphrase)
             .fetch(home, &job, u32::MAX)
             .unwrap();
         let read: Queue = serde_json::from_slice(&body).unwrap();
@@ -69,7 +69,7 @@ fn unsigned_response_and_tampered_request_body_are_rejected() {
             limit_bytes: 99,
             timeout: TEST_TIMEOUT,
         };
-        http_client::Client::new(passphrase.clone()).fetch(home, &job, u32::MAX)
+        http_client::HttpClient::new(passphrase.clone()).fetch(home, &job, u32::MAX)
     });
     assert_eq!(taken.unwrap(), br#"{"accepted":true}"#);
     assert!(

@@ -74,7 +74,7 @@ impl Watcher {
         }
     }
 
-    /// Runs until the speaker has finished or been dropped. Each of the `choices` replaces the device.
+    /// Runs until the `SoundDevice` has finished or been dropped. Each of the `choices` replaces the device.
     pub(super) fn run(mut self, choices: &Receiver<DeviceChoice>, waiter: &Waiter) {
         loop {
             let now = self.clock.now();

@@ -26,7 +26,7 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 const KEEPALIVE_RETRIES: u32 = 4;
 
 /// One connection.
-pub(super) struct Client {
+pub(super) struct MpdConnection {
     stream: TcpStream,
     session: Session,
     conversation: Conversation,
@@ -37,9 +37,9 @@ pub(super) struct Client {
     unsent: Vec<u8>,
 }
 
-impl Client {
-    pub(super) fn new(stream: TcpStream, session: Session) -> Client {
-        Client {
+impl MpdConnection {
+    pub(super) fn new(stream: TcpStream, session: Session) -> MpdConnection {
+        MpdConnection {
             stream,
             session,
             conversation: Conversation::default(),

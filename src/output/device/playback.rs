@@ -47,7 +47,7 @@ const OPENING_POLL: Duration = Duration::from_millis(5);
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 
 /// A sound device, as the listener's thread sees it.
-pub struct Speaker {
+pub struct SoundDevice {
     clock: Clock,
     shared: Arc<Shared>,
     supervisor: Waker,
@@ -76,12 +76,12 @@ pub struct Speaker {
     pub cuts: u64,
 }
 
-impl Speaker {
-    /// Creates a speaker for the chosen device, which need not be present yet.
+impl SoundDevice {
+    /// Prepares playback on the chosen device, which need not be present yet.
     ///
     /// # Errors
     /// If several devices match the name, or a thread cannot be started.
-    pub fn new(choice: DeviceChoice, waker: Waker) -> Result<Speaker, AppError> {
+    pub fn new(choice: DeviceChoice, waker: Waker) -> Result<SoundDevice, AppError> {
         if let DeviceChoice::Named(_) = choice {
             stream::check_name(&choice)?;
         }
@@ -101,7 +101,7 @@ impl Speaker {
         })?;
         // This thread fills the device's ring, so a delay here is as audible as one in the callback.
         thread::raise_priority(Priority::High);
-        Ok(Speaker {
+        Ok(SoundDevice {
             clock,
             shared,
             supervisor,
@@ -222,7 +222,7 @@ impl Speaker {
         output_latency.unwrap_or(self.last_latency)
     }
 
-    /// When [`Speaker::poll_news`] is next due, apart from the calls after each block.
+    /// When [`SoundDevice::poll_news`] is next due, apart from the calls after each block.
     pub(crate) fn poll_timeout(&self) -> Option<Instant> {
         (self.open.is_some() && self.is_opening()).then_some(self.poll_at)
     }
@@ -341,11 +341,11 @@ mod tests {
     use crate::output::device::clock::DeviceKind;
     use crate::output::device::stream::Feed;
 
-    /// A speaker without a watcher, and the watcher's ends of its channels.
-    fn speaker() -> (Speaker, Sender<Report>, Receiver<DeviceChoice>) {
+    /// A device without a watcher, and the watcher's ends of its channels.
+    fn device() -> (SoundDevice, Sender<Report>, Receiver<DeviceChoice>) {
         let (reporter, reports) = bounded(MAX_REPORTS);
         let (choices, chosen) = bounded(1);
-        let speaker = Speaker {
+        let device = SoundDevice {
             clock: Clock::new(),
             shared: Arc::new(Shared::new()),
             supervisor: Waiter::new().unwrap().waker(),
@@ -363,7 +363,7 @@ mod tests {
             underruns: 0,
             cuts: 0,
         };
-        (speaker, reporter, chosen)
+        (device, reporter, chosen)
     }
 
     fn news(state: DeviceState) -> DeviceNews {
@@ -380,46 +380,46 @@ mod tests {
         Report::Opened { feed, news }
     }
 
-    fn block_watcher(speaker: &Speaker, duration: Duration) {
-        let since_us = (speaker.clock.now() - duration).as_micros();
-        let shared = &speaker.shared;
+    fn block_watcher(device: &SoundDevice, duration: Duration) {
+        let since_us = (device.clock.now() - duration).as_micros();
+        let shared = &device.shared;
         shared.busy_since_us.store(since_us, Ordering::Relaxed);
     }
 
     #[test]
     fn room_is_silent_while_the_sound_system_hangs_even_after_another_choice() {
-        let (mut speaker, _reporter, _chosen) = speaker();
-        assert!(!speaker.is_silent());
-        block_watcher(&speaker, Duration::ZERO);
-        assert!(!speaker.is_silent());
-        block_watcher(&speaker, HANGS_AFTER);
-        assert!(speaker.is_silent());
-        speaker.choose(DeviceChoice::Offered("DAC".into()));
-        assert!(speaker.is_silent());
-        block_watcher(&speaker, Duration::ZERO);
-        assert!(!speaker.is_silent());
+        let (mut device, _reporter, _chosen) = device();
+        assert!(!device.is_silent());
+        block_watcher(&device, Duration::ZERO);
+        assert!(!device.is_silent());
+        block_watcher(&device, HANGS_AFTER);
+        assert!(device.is_silent());
+        device.choose(DeviceChoice::Offered("DAC".into()));
+        assert!(device.is_silent());
+        block_watcher(&device, Duration::ZERO);
+        assert!(!device.is_silent());
     }
 
     #[test]
     fn substitute_is_heard_while_the_default_device_hangs() {
-        let (mut speaker, reporter, _chosen) = speaker();
+        let (mut device, reporter, _chosen) = device();
         assert!(
             reporter
                 .send(opened(Some(news(DeviceState::Opened))))
                 .is_ok()
         );
-        speaker.poll_news();
-        block_watcher(&speaker, HANGS_AFTER);
-        assert!(!speaker.is_silent());
+        device.poll_news();
+        block_watcher(&device, HANGS_AFTER);
+        assert!(!device.is_silent());
     }
 
     #[test]
     fn device_that_keeps_failing_is_faulty_until_it_plays_steadily() {
-        let (mut speaker, reporter, _chosen) = speaker();
+        let (mut device, reporter, _chosen) = device();
         let mut is_faulty_after = |report| {
             assert!(reporter.send(report).is_ok());
-            speaker.poll_news();
-            speaker.is_silent() || speaker.is_unsteady()
+            device.poll_news();
+            device.is_silent() || device.is_unsteady()
         };
         assert!(!is_faulty_after(opened(Some(news(DeviceState::Opened)))));
         for news in [Some(news(DeviceState::Lost)), None] {

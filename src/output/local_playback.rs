@@ -34,7 +34,7 @@ const WRITE_AHEAD: Duration = Duration::from_millis(120);
 const CHOOSE_ANOTHER: &str = "plug it in, or choose another device in the web page's settings";
 
 /// A decoder and the output that it plays to.
-pub(crate) struct Loudspeaker {
+pub(crate) struct LocalPlayback {
     decoder: FrameDecoder,
     /// Created for the first stream from another program, which most rooms never receive.
     external: Option<ExternalDecoder>,
@@ -51,7 +51,7 @@ pub(crate) struct Loudspeaker {
     hushed: Range<FrameIndex>,
 }
 
-impl Loudspeaker {
+impl LocalPlayback {
     /// Opens the output. A sound device need not be present yet; `remedy` tells the user how to run this command without one.
     ///
     /// # Errors
@@ -61,10 +61,10 @@ impl Loudspeaker {
         (volume, memory): (Volume, Option<RoomMemory>),
         remedy: &'static str,
         waker: Waker,
-    ) -> Result<Loudspeaker, AppError> {
+    ) -> Result<LocalPlayback, AppError> {
         let percent = if volume.is_muted { 0 } else { volume.percent };
         let output = Output::open(config, percent, waker)?;
-        Ok(Loudspeaker {
+        Ok(LocalPlayback {
             decoder: FrameDecoder::new()?,
             external: None,
             output,
@@ -84,7 +84,7 @@ impl Loudspeaker {
     }
 }
 
-impl Speaker for Loudspeaker {
+impl Speaker for LocalPlayback {
     fn set_volume(&mut self, volume: Volume) {
         self.output.set_volume(volume);
         if let Some(memory) = &mut self.memory {
@@ -226,7 +226,7 @@ impl Speaker for Loudspeaker {
     }
 }
 
-impl ClipPlayer for Loudspeaker {
+impl ClipPlayer for LocalPlayback {
     fn lead(&self) -> Duration {
         self.output.output_latency() + WRITE_AHEAD
     }
