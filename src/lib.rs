@@ -3,6 +3,39 @@
 //! `lanradio send song.wav` decodes a music file, encodes 20 ms Opus frames and multicasts them as RTP.
 //! `lanradio listen` on other computers plays them in step.
 //!
+//! # Where to start reading
+//!
+//! - **Sending:** [`src/runtime/commands/send.rs`] starts the node, and frames leave in
+//!   [`crates/core/src/station/node/leader/transmit.rs`]
+//! - **Listening:** [`src/runtime/commands/listen.rs`]
+//! - **The jitter buffer:** [`crates/core/src/playout/player/mod.rs`]
+//! - **The election:** [`crates/core/src/station/election/mod.rs`]
+//!
+//! # The folders
+//!
+//! Each folder imports only those below it. The protocol and the codecs are in `crates/`, and the web page is in `web/`.
+//!
+//! | in `src/` | contents |
+//! |---|---|
+//! | `compat` | The released public paths, such as `lanradio::app::send` |
+//! | `cli` | The command line: commands, flags, settings, help and exit codes |
+//! | `admin` | The `setup` and `doctor` commands |
+//! | `runtime` | A running node: it wires the features together, and connects them to the operating system |
+//! | `server` | The HTTP router, the MPD server, and the discovery of stations |
+//! | `features` | One folder for each feature, such as the station, the site, the library and the timetable |
+//! | `sources` | Sound coming in: files, radio, live input, uploads and ffmpeg |
+//! | `output` | Sound going out: decoding, playback to a device, a file or a pipe, and the amplifier |
+//! | `reporting` | What a node reports: notices, status, statistics and metrics |
+//! | `network` | The sockets, the search for stations, and the clients that send requests to nodes |
+//! | `api` | What all routes share: requests, permissions, limits and errors |
+//! | `base` | What all folders share: errors, the console, the event stream, the passphrase and storage |
+//!
+//! [`src/runtime/commands/send.rs`]: ../src/lanradio/runtime/commands/send.rs.html
+//! [`crates/core/src/station/node/leader/transmit.rs`]: ../src/lanradio_core/station/node/leader/transmit.rs.html
+//! [`src/runtime/commands/listen.rs`]: ../src/lanradio/runtime/commands/listen.rs.html
+//! [`crates/core/src/playout/player/mod.rs`]: ../src/lanradio_core/playout/player/mod.rs.html
+//! [`crates/core/src/station/election/mod.rs`]: ../src/lanradio_core/station/election/mod.rs.html
+//!
 //! # Using this crate
 //!
 //! The documented modules keep working from release to release. [`wire`] reads and writes all datagrams, [`media`] encodes
@@ -15,61 +48,24 @@ mod compat;
 pub use compat::*;
 
 #[doc(hidden)]
-pub mod announce;
+pub mod admin;
 #[doc(hidden)]
 pub mod api;
 #[doc(hidden)]
+pub mod base;
+#[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]
-pub mod console;
-#[doc(hidden)]
-pub mod device_names;
-#[doc(hidden)]
-pub mod discovery;
-#[doc(hidden)]
-pub mod doctor;
-#[doc(hidden)]
-pub mod error;
-#[doc(hidden)]
-pub mod event_loop;
-#[doc(hidden)]
-pub mod events;
-#[doc(hidden)]
-pub mod key;
-#[doc(hidden)]
-pub mod library;
-#[doc(hidden)]
-pub mod monitor;
+pub mod features;
 #[doc(hidden)]
 pub mod network;
 #[doc(hidden)]
-pub mod outlets;
-#[doc(hidden)]
 pub mod output;
+#[doc(hidden)]
+pub mod reporting;
 #[doc(hidden)]
 pub mod runtime;
 #[doc(hidden)]
 pub mod server;
 #[doc(hidden)]
-pub mod site;
-#[doc(hidden)]
 pub mod sources;
-#[doc(hidden)]
-pub mod station;
-#[doc(hidden)]
-pub mod timetable;
-
-mod address;
-mod amplifier;
-mod atomic_file;
-mod client;
-mod debug;
-mod notice;
-mod problems;
-mod resident;
-mod saved;
-mod settings_text;
-mod setup;
-mod storage;
-mod unsaved;
-mod version;

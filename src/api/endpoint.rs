@@ -1,6 +1,7 @@
 //! Endpoints: the routes that commands use, each with the types of its input and its response.
 //!
-//! A feature declares an endpoint beside its handler. The router takes the path from it, and `client::CommandClient` builds the request.
+//! A feature declares an endpoint beside its handler. The router takes the path from it, and `network::client::CommandClient` builds the
+//! request.
 
 use std::borrow::Cow;
 use std::marker::PhantomData;

@@ -11,7 +11,7 @@ use super::calls::{AnyCall, Envelope};
 use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply, Request};
-use crate::key::passphrase::Passphrase;
+use crate::base::key::passphrase::Passphrase;
 use lanradio_sys::host;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::keys::Keyring;

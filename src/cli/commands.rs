@@ -17,33 +17,33 @@ use super::site::{RoomsArgs, SiteArgs, TuneArgs};
 use super::timetable::AlarmArgs;
 use super::values;
 use super::{examples, qr, saved, setup, site, timetable, tree};
-use crate::announce::commands as announce;
-use crate::client::CommandClient;
-use crate::console::Console;
-use crate::discovery::{describe, stations};
-use crate::doctor::{self, devices};
-use crate::error::AppError;
-use crate::key::command;
-use crate::key::key_file::{self, Phrases};
-use crate::key::passphrase::Passphrase;
-use crate::library::commands as library;
-use crate::library::routes::SearchQuery;
+use crate::admin::doctor::{self, devices};
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::base::key::command;
+use crate::base::key::key_file::{self, Phrases};
+use crate::base::key::passphrase::Passphrase;
+use crate::features::announce::commands as announce;
+use crate::features::library::commands as library;
+use crate::features::library::routes::SearchQuery;
+use crate::features::site::commands as site_commands;
+use crate::features::station::commands::leader::{Form, Status};
+use crate::features::station::commands::queue::QueueCommand;
+use crate::features::station::commands::{enqueue, leader, page_address, queue, rooms};
+use crate::features::timetable::commands::run as run_task;
+use crate::features::timetable::commands::status::with_site;
+use crate::network::client::CommandClient;
 use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::{Station, Target};
 use crate::runtime::commands::send::Place;
 use crate::runtime::commands::{bridge, relay};
-use crate::site::commands as site_commands;
-use crate::station::commands::leader::{Form, Status};
-use crate::station::commands::queue::QueueCommand;
-use crate::station::commands::{enqueue, leader, page_address, queue, rooms};
-use crate::timetable::commands::run as run_task;
-use crate::timetable::commands::status::with_site;
+use crate::server::discovery::{describe, stations};
 use lanradio_sys::sockets::Join;
 use lanradio_wire::command::Repeat;
 
 /// Play music in sync in every room, over the local network and with no server.
 #[derive(Debug, Parser)]
-#[command(name = "lanradio", version = crate::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
+#[command(name = "lanradio", version = crate::base::version::VERSION, before_help = examples::EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 #[command(mut_subcommands = tree::with_conventions)]
 pub struct Cli {
     /// What to do.

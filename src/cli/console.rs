@@ -10,7 +10,7 @@ use unicode_width::UnicodeWidthStr;
 use super::args::Color;
 use super::live_line::{self, Log};
 use super::screen::Screen;
-use crate::console::{Audience, Console, Status};
+use crate::base::console::{Audience, Console, Status};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::lines::{Lines, Mark, Marker};
 use lanradio_sys::system::console;
@@ -242,7 +242,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::console;
+    use crate::base::console;
 
     #[test]
     fn printer_strips_escapes_and_drops_lines_instead_of_waiting() {

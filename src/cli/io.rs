@@ -2,9 +2,9 @@
 
 use std::io::{IsTerminal, Write};
 
-use crate::client::CommandClient;
-use crate::console::Console;
-use crate::error::AppError;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::network::client::CommandClient;
 use crate::network::session::Session;
 use lanradio_sys::standard_error;
 

@@ -5,8 +5,8 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::console::{Audience, Kind, Severity, Status};
-use crate::monitor::health_details::{clock, of_length, of_ms, of_signed_ms};
+use crate::base::console::{Audience, Kind, Severity, Status};
+use crate::reporting::monitor::health_details::{clock, of_length, of_ms, of_signed_ms};
 use lanradio_core::playout::Statistics;
 use lanradio_sys::terminal::{cut, sanitize};
 
@@ -249,7 +249,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::console::Trouble;
+    use crate::base::console::Trouble;
     use lanradio_core::playout::store::Via;
 
     fn playing<'a>(kind: Kind<'a>) -> Status<'a> {

@@ -38,7 +38,7 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::console::Console;
+use crate::base::console::Console;
 use commands::{Cli, Command};
 use console::StderrConsole;
 use lanradio_sys::system;

@@ -11,11 +11,11 @@ use super::args::{
 use super::music::{self, fallback, find_music};
 use super::settings::Source;
 use super::values::Buffer;
-use crate::announce::commands as announce;
 use crate::api::remotes::{Control, Remotes, ServerAt};
-use crate::console::Console;
-use crate::error::AppError;
-use crate::library::offer::{LibraryOptions, Offer};
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::features::announce::commands as announce;
+use crate::features::library::offer::{LibraryOptions, Offer};
 use crate::network::session::NetworkConfig;
 use crate::network::target::Target;
 use crate::output::room::VolumeSettings;

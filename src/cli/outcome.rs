@@ -8,13 +8,13 @@ use super::commands::{self, Command};
 use super::io::print;
 use super::node::network_config;
 use super::settings::Source;
-use crate::client::CommandClient;
-use crate::console::{Console, NoConsole};
-use crate::error::AppError;
+use crate::base::console::{Console, NoConsole};
+use crate::base::error::AppError;
+use crate::features::site::commands::fetch;
+use crate::features::timetable::commands::status::{idle_advice, idle_status};
+use crate::network::client::CommandClient;
 use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
-use crate::site::commands::fetch;
-use crate::timetable::commands::status::{idle_advice, idle_status};
 use lanradio_sys::sockets::Join;
 
 /// The end of a command that has failed.

@@ -8,15 +8,15 @@ use super::args::{CommonArgs, Format};
 use super::examples::examples;
 use super::io::print;
 use super::settings::Sources;
-use crate::client::CommandClient;
-use crate::error::AppError;
-use crate::library::request::{Choice, EnqueueBody, When};
-use crate::saved::commands as saved;
-use crate::saved::routes::commands::{
+use crate::base::error::AppError;
+use crate::features::library::request::{Choice, EnqueueBody, When};
+use crate::features::saved::commands as saved;
+use crate::features::saved::routes::commands::{
     AddToPlaylist, DeletePlaylist, DeleteRadio, MoveInPlaylist, RemoveFromPlaylist, RenamePlaylist,
     SavePlaylist, SaveRadio,
 };
-use crate::station::commands::enqueue;
+use crate::features::station::commands::enqueue;
+use crate::network::client::CommandClient;
 
 /// `lanradio playlist`.
 #[derive(Debug, Args)]

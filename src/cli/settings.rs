@@ -12,7 +12,7 @@ use clap::{Arg, ArgMatches, Command};
 
 use super::settings_files::is_open_to_others;
 use super::tree;
-use crate::settings_text::{Line, flag_name};
+use crate::base::settings_text::{Line, flag_name};
 use crate::sources::files::names::in_home;
 use lanradio_sys::terminal::{cut, sanitize};
 

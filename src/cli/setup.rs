@@ -10,10 +10,10 @@ use super::io::print;
 use super::node::network_config;
 use super::settings::{Settings, Source};
 use super::{qr, settings_files};
-use crate::error::AppError;
-use crate::key::key_file;
+use crate::admin::setup::{self, Answers, KeySource, ServiceConfig};
+use crate::base::error::AppError;
+use crate::base::key::key_file;
 use crate::network::session::NetworkConfig;
-use crate::setup::{self, Answers, KeySource, ServiceConfig};
 use lanradio_sys::system::files::settings_folders;
 
 /// The flags that decide where the service and the other boxes are found.

@@ -9,16 +9,16 @@ use super::examples::examples;
 use super::io::{print, with_client};
 use super::room_settings::SettingAction;
 use super::values;
-use crate::client::CommandClient;
-use crate::console::Console;
-use crate::error::AppError;
-use crate::network::session::Session;
-use crate::site::commands::{self, Destination, local};
-use crate::site::routes::options::{
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::features::site::commands::{self, Destination, local};
+use crate::features::site::routes::options::{
     NameSite, RemoveStation, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
 };
-use crate::site::routes::room_settings::SetRoomSetting;
-use crate::site::routes::rooms::{RemoveRoom, RenameRoom};
+use crate::features::site::routes::room_settings::SetRoomSetting;
+use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom};
+use crate::network::client::CommandClient;
+use crate::network::session::Session;
 use lanradio_core::site::MAX_WISH_LIMIT;
 use lanradio_wire::room::MAX_VOLUME;
 

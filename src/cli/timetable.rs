@@ -11,10 +11,10 @@ use super::args::schedule::{
 };
 use super::settings::{Source, Sources};
 use super::values;
-use crate::timetable::arguments::RuleFields;
-use crate::timetable::commands::days::Day;
-use crate::timetable::commands::{Part, Task, imports};
-use crate::timetable::imports::CalendarQuery;
+use crate::features::timetable::arguments::RuleFields;
+use crate::features::timetable::commands::days::Day;
+use crate::features::timetable::commands::{Part, Task, imports};
+use crate::features::timetable::imports::CalendarQuery;
 use lanradio_timetable::spreadsheet::Defaults;
 use lanradio_timetable::{Choice, Days, Mapping, Replace};
 

@@ -7,7 +7,7 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
 
 use super::console::StderrConsole;
-use crate::console::Console;
+use crate::base::console::Console;
 
 /// Shows the traces that `RUST_LOG` selects, and all of lanradio's if `shows_all`.
 pub(super) fn show(shows_all: bool, console: &mut StderrConsole) {

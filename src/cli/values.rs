@@ -9,9 +9,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::api::remotes::ServerAt;
+use crate::features::station::commands::queue::SeekTo;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::writer::OutputConfig;
-use crate::station::commands::queue::SeekTo;
 use lanradio_sys::system::files;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};

@@ -18,9 +18,9 @@ pub use lanradio_core::{engine, playout};
 pub mod io {
     pub use lanradio_sys::{clock, interface, random, signals, sockets, thread};
 
-    pub use crate::event_loop;
-    pub use crate::key::{key_file, passphrase};
-    pub use crate::outlets::icecast;
+    pub use crate::base::event_loop;
+    pub use crate::base::key::{key_file, passphrase};
+    pub use crate::features::outlets::icecast;
     pub use crate::output::device::sound;
     pub use crate::output::{pcm_stdout, wav};
     pub use crate::server::{mpd as mpd_server, web as http_server};

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
-use crate::{atomic_file, unsaved};
+use crate::base::{atomic_file, unsaved};
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::thread;
 use lanradio_wire::search::is_remote_host;

@@ -2,7 +2,7 @@
 //!
 //! The default is the open station on the configured group.
 
-use crate::key::passphrase::Passphrase;
+use crate::base::key::passphrase::Passphrase;
 
 /// A station, and the keys for it.
 #[derive(Clone, Debug, Default)]

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use super::device::feed::Due;
 use super::writer::Output;
-use crate::error::AppError;
+use crate::base::error::AppError;
 use lanradio_core::playout::external_rtp::{ExternalRtp, Output as Decision};
 use lanradio_media::opus::{Decoder, FRAME_VALUES, LONGEST_VALUES};
 use lanradio_wire::fade::{self, Concealment};

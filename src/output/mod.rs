@@ -1,5 +1,8 @@
 //! Playback: decodes what the jitter buffer releases and writes it to a sound device, a WAV file or a pipe.
+//!
+//! `amplifier` switches the room's amplifier on and off.
 
+pub(crate) mod amplifier;
 pub(crate) mod clip_mixer;
 pub mod device;
 pub(crate) mod external_rtp;

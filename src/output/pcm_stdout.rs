@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{self, ErrorKind, Write};
 
 use super::BLOCK_SAMPLES;
-pub use crate::error::output::PcmError;
+pub use crate::base::error::output::PcmError;
 use lanradio_sys::Written;
 use lanradio_sys::system::files::{self, until_writable};
 

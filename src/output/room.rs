@@ -1,7 +1,7 @@
 //! Initial volume of this room: the last volume, capped by the configured maximum.
 
 use super::writer::OutputConfig;
-use crate::console::Console;
+use crate::base::console::Console;
 use crate::output::room_memory::RoomMemory;
 use lanradio_wire::room::Volume;
 

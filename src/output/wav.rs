@@ -11,7 +11,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::BLOCK_SAMPLES;
-pub use crate::error::output::WavError;
+pub use crate::base::error::output::WavError;
 use lanradio_sys::shares;
 use lanradio_sys::system::files;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
-use crate::library::offer::LibraryOptions;
+use crate::features::library::offer::LibraryOptions;
+use crate::output::amplifier::AmplifierConfig;
 use lanradio_core::playout::player;
 use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::host;

@@ -4,8 +4,8 @@ use crossbeam_channel::Receiver;
 
 use crate::api::calls::Envelope;
 use crate::api::handle::NodeHandle;
-use crate::library::service::SiteLibrary;
-use crate::station::news::NewsBoard;
+use crate::features::library::service::SiteLibrary;
+use crate::features::station::news::NewsBoard;
 use lanradio_sys::wait::Waker;
 
 /// The servers' links to one node. Clones share them.

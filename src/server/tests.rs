@@ -1,10 +1,10 @@
 //! Helpers shared by the servers' tests.
 
-use crate::announce::request::ClipCall;
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
-use crate::site::request::SiteCall;
-use crate::station::request::StationCall;
+use crate::features::announce::request::ClipCall;
+use crate::features::site::request::SiteCall;
+use crate::features::station::request::StationCall;
 
 /// A call as a mock node sees it.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use crossbeam_channel::{Receiver, Sender, bounded, select};
 use super::encoder::{Encoding, name, open};
 use super::ffmpeg::Trust;
 use super::live::capture::{Capture, Captured, Input};
-use crate::error::AppError;
+use crate::base::error::AppError;
 use lanradio_media::loudness::Leveller;
 use lanradio_media::resample::Resampler;
 use lanradio_media::voice::{self, VoiceEncoder};

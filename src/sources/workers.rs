@@ -11,7 +11,7 @@ use super::encoder::{Encoder, Encoding, open_item};
 use super::item::Item;
 use super::song_list::{self, Found, Songs};
 use super::voice::{self, Voice};
-use crate::error::AppError;
+use crate::base::error::AppError;
 use lanradio_core::station::queue::EntryId;
 use lanradio_sys::{shares, thread};
 use lanradio_wire::TrackId;

@@ -6,6 +6,7 @@
 
 mod circles;
 mod layers;
+mod layout;
 mod roles;
 mod tokens;
 
@@ -47,12 +48,12 @@ const PURE: &[&str] = &[
     "crates/catalog",
     "crates/timetable",
     "src/server/mpd/protocol",
-    "src/library/service/manifest",
-    "src/library/service/replica",
-    "src/discovery/mdns/alias",
-    "src/discovery/mdns/names",
-    "src/discovery/mdns/probing",
-    "src/discovery/mdns/responder",
+    "src/features/library/service/manifest",
+    "src/features/library/service/replica",
+    "src/server/discovery/mdns/alias",
+    "src/server/discovery/mdns/names",
+    "src/server/discovery/mdns/probing",
+    "src/server/discovery/mdns/responder",
     "src/output/device/clock",
     "src/output/device/servo",
     "src/output/device/supervisor",
@@ -65,8 +66,8 @@ const AUDIO_CALLBACK: &[&str] = &[
     "src/output/device/stream/listed.rs",
     "src/output/device/stream/rings.rs",
     "src/output/device/stream/server.rs",
-    "crates/media/src/tone.rs",
-    "crates/sys/src/clock.rs",
+    "crates/media/src/tone/mod.rs",
+    "crates/sys/src/clock/mod.rs",
 ];
 
 /// The names that `AUDIO_CALLBACK` must not use. `lock` finds a mutex that is declared in another file.
@@ -107,6 +108,15 @@ fn audio_callback_uses_no_lock() {
             let is_lock = LOCKS.contains(&&*token.text);
             assert!(!is_lock, "{path}:{}: {}", token.line, token.text);
         }
+    }
+}
+
+/// A module that has moved would otherwise go unchecked.
+#[test]
+fn pure_modules_exist() {
+    let files = sources();
+    for module in PURE {
+        assert!(files.iter().any(|file| file.is_in(module)), "{module}");
     }
 }
 

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, mpsc};
 
-use lanradio::library::omissions::Reason;
-use lanradio::library::scan::{Root, Scan, Scanner};
+use lanradio::features::library::omissions::Reason;
+use lanradio::features::library::scan::{Root, Scan, Scanner};
 use lanradio::sources::files::music_files;
 use lanradio::sources::files::origin::Origins;
 use lanradio::sources::item::Item;

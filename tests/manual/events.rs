@@ -7,7 +7,7 @@ use crate::root;
 
 #[test]
 fn every_event_has_its_row() {
-    let source = fs::read_to_string(root().join("src/notice.rs")).unwrap();
+    let source = fs::read_to_string(root().join("src/reporting/notice/mod.rs")).unwrap();
     let source: String = source.split_whitespace().collect();
     // An event is a pair of its name and its fields.
     let pairs = source

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::amplifier::AmplifierConfig;
 use crate::cli::values;
+use crate::output::amplifier::AmplifierConfig;
 
 /// A shorter idle time would switch between two songs, or during a takeover.
 const MIN_IDLE: Duration = Duration::from_secs(10);

@@ -6,9 +6,9 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand};
 
 use super::common::CommonArgs;
+use crate::base::key::command::Action;
 use crate::cli::examples::examples;
 use crate::cli::values;
-use crate::key::command::Action;
 use crate::output::writer::OutputConfig;
 use lanradio_wire::keys::Password;
 

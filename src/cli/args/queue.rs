@@ -4,7 +4,7 @@ use clap::{Args, ValueEnum};
 
 use super::common::CommonArgs;
 use crate::cli::values;
-use crate::station::commands::queue::SeekTo;
+use crate::features::station::commands::queue::SeekTo;
 
 /// `lanradio play`.
 #[derive(Debug, Args)]

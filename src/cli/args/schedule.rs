@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use super::common::{CommonArgs, Format};
 use crate::cli::examples::examples;
 use crate::cli::values;
-use crate::timetable::commands::days::Day;
+use crate::features::timetable::commands::days::Day;
 
 /// `lanradio schedule`.
 #[derive(Debug, Args)]

@@ -2,7 +2,7 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::error::AppError;
+use crate::base::error::AppError;
 use crate::network::target::Target;
 use crate::runtime::commands::bridge;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::console;
+use crate::base::console;
 #[doc(inline)]
-pub use crate::console::{Audience, Kind, Severity, Trouble};
+pub use crate::base::console::{Audience, Kind, Severity, Trouble};
 use lanradio_sys::lines::Marker;
 
 /// The destination of messages for the user.

@@ -2,13 +2,13 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::client::CommandClient;
-use crate::error::AppError;
+use crate::base::error::AppError;
+use crate::features::station::commands::leader;
+#[doc(inline)]
+pub use crate::features::station::commands::leader::Form;
+use crate::network::client::CommandClient;
 use crate::network::session::Session;
 use crate::network::target::Target;
-use crate::station::commands::leader;
-#[doc(inline)]
-pub use crate::station::commands::leader::Form;
 use lanradio_sys::sockets::Join;
 
 /// A station's status, as its leader reports it.

@@ -2,9 +2,9 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::discovery::describe;
-use crate::error::AppError;
+use crate::base::error::AppError;
 use crate::network::target::Target;
+use crate::server::discovery::describe;
 
 /// Like [`of`], for the open station on the configured group.
 ///

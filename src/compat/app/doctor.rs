@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::doctor;
+use crate::admin::doctor;
 #[doc(inline)]
-pub use crate::doctor::{Findings, devices};
-use crate::error::AppError;
+pub use crate::admin::doctor::{Findings, devices};
+use crate::base::error::AppError;
 use crate::network::target::Target;
 use crate::output::writer::OutputConfig;
 

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use super::console::{Adapter, Console};
-use crate::error::AppError;
-use crate::key::command;
+use crate::base::error::AppError;
+use crate::base::key::command;
 #[doc(inline)]
-pub use crate::key::command::Action;
+pub use crate::base::key::command::Action;
 
 /// Runs `action` on the key file at `path`, or on the default key file. Returns the text to print.
 ///

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
 use crate::api::remotes::Remotes;
-use crate::error::AppError;
+use crate::base::error::AppError;
 use crate::network::target::Target;
 use crate::output::room::VolumeSettings;
 use crate::output::writer::OutputConfig;

@@ -16,4 +16,6 @@ pub mod session;
 pub mod stations;
 
 #[doc(inline)]
-pub use crate::{api::remotes, doctor::devices, error, network::target, output::writer as output};
+pub use crate::{
+    admin::doctor::devices, api::remotes, base::error, network::target, output::writer as output,
+};

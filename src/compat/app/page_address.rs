@@ -2,9 +2,9 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::error::AppError;
+use crate::base::error::AppError;
+use crate::features::station::commands::page_address;
 use crate::network::target::Target;
-use crate::station::commands::page_address;
 
 /// Finds the web page of this computer if it runs a node, or else the leader's. With nothing on air, any node of the site will do. Returns
 /// `None` if Ctrl-C came first.

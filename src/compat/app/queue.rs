@@ -2,11 +2,11 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::error::AppError;
-use crate::network::target::Target;
+use crate::base::error::AppError;
 #[doc(inline)]
-pub use crate::station::commands::queue::SeekTo;
-use crate::station::commands::queue::{self, QueueCommand};
+pub use crate::features::station::commands::queue::SeekTo;
+use crate::features::station::commands::queue::{self, QueueCommand};
+use crate::network::target::Target;
 use lanradio_wire::command::Repeat;
 
 /// A change to the queue that the user has asked for. Songs are numbered from 1, as `lanradio queue` shows them.

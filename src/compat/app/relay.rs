@@ -4,10 +4,10 @@ use std::path::Path;
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::error::AppError;
-use crate::network::target::Target;
+use crate::base::error::AppError;
 #[doc(inline)]
-pub use crate::outlets::icecast::Mount;
+pub use crate::features::outlets::icecast::Mount;
+use crate::network::target::Target;
 use crate::runtime::commands::relay;
 
 /// Runs until Ctrl-C, which also ends the relay on the standbys. If this process ends in any other way, a standby takes over.

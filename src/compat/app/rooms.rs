@@ -2,9 +2,9 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::error::AppError;
+use crate::base::error::AppError;
+use crate::features::station::commands::rooms;
 use crate::network::target::Target;
-use crate::station::commands::rooms;
 use lanradio_wire::room::VolumeChange;
 
 /// Changes the volume of a room, or lists it if there is no `change`. Without a name, this applies to all rooms of the station, which keep

@@ -7,7 +7,7 @@ use super::console::{Adapter, Console};
 use super::listen::Room;
 use super::session::CommonConfig;
 use crate::api::remotes::Remotes;
-use crate::error::AppError;
+use crate::base::error::AppError;
 use crate::network::target::Target;
 use crate::runtime::commands::send::{self, Live, Settings, Task};
 use crate::sources::encoder::Encoding;
@@ -17,7 +17,7 @@ use crate::sources::live::sample_format::SampleFormat;
 use crate::sources::song_list::Songs;
 #[doc(inline)]
 pub use crate::{
-    sources::live::capture::Input, sources::voice::Speech, station::participant::Place,
+    features::station::participant::Place, sources::live::capture::Input, sources::voice::Speech,
 };
 use lanradio_media::opus::EncoderConfig;
 

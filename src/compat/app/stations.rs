@@ -2,8 +2,8 @@
 
 use super::console::{Adapter, Console};
 use super::session::CommonConfig;
-use crate::discovery::stations;
-use crate::error::AppError;
+use crate::base::error::AppError;
+use crate::server::discovery::stations;
 
 /// Returns the list, as a table or as JSON. It shows what the stations report about themselves: no key is needed, and none is checked.
 ///

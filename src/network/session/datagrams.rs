@@ -156,7 +156,7 @@ impl<P: Platform> Session<P> {
         let pong = Message::Pong(Pong {
             number: ping.number,
             name: self.name.clone(),
-            version: crate::version::VERSION.into(),
+            version: crate::base::version::VERSION.into(),
             wall_s: self.system.now_with_wall_us().1 / 1_000_000,
             http_port,
             listens,

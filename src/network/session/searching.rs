@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 use super::{Platform, Route, Session};
-use crate::console::Console;
-use crate::error::AppError;
+use crate::base::console::Console;
+use crate::base::error::AppError;
 use crate::network::peers::Peers;
 use crate::network::remembered::Remembered;
 use crate::network::search::{Destination, Hosts, Transmit};

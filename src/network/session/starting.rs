@@ -7,9 +7,9 @@ use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
 use super::NetworkConfig;
-use crate::console::Console;
-use crate::error::AppError;
-use crate::events::Events;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::base::events::Events;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::interface::{self, Choice, InterfaceError};
 use lanradio_sys::interface_watch::InterfaceWatch;

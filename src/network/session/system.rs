@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use super::platform::{Clocks, Platform, Route};
 use super::starting::Start;
-use crate::console::Console;
-use crate::events::Events;
+use crate::base::console::Console;
+use crate::base::events::Events;
 use crate::network::neighbours::is_neighbour;
 use lanradio_core::station::multicast_health::Link;
 use lanradio_sys::clock::{Clock, Trust};

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Clocks, Platform, Route, Session};
-use crate::console::Console;
+use crate::base::console::Console;
 use lanradio_core::engine::Datagram;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::song::Current;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::sound;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
-use crate::device_names::{self as names, Offered};
+use crate::base::device_names::{self as names, Offered};
 use lanradio_sys::terminal::sanitize;
 use lanradio_sys::thread;
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use crate::atomic_file;
+use crate::base::atomic_file;
 use crate::output::device::clock::{Learned, MAX_SKEW_PPM};
 use lanradio_sys::shares;
 use lanradio_sys::system::files::state_folder;

@@ -11,7 +11,7 @@
 
 use super::desktop::Desktop;
 use super::sound::{DEFAULT, DeviceChoice, Reason, SoundError, find_offered, refused};
-use crate::device_names::{self as names, NameError, OutputDevice};
+use crate::base::device_names::{self as names, NameError, OutputDevice};
 use lanradio_sys::sound::{DefaultDevice, Plugin};
 
 /// The name of a sound server that stands in for the default device.
@@ -209,7 +209,7 @@ fn try_output<D: Devices>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::device_names::tests::raspberry_pi;
+    use crate::base::device_names::tests::raspberry_pi;
     use crate::output::device::desktop::tests::desktop;
 
     /// A Pi whose entries fail for the reasons that the function gives.

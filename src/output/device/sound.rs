@@ -7,8 +7,8 @@ use cpal::ErrorKind;
 use cpal::traits::{DeviceTrait, HostTrait};
 
 use super::desktop;
-use crate::device_names::{self as names, OutputDevice};
-pub use crate::error::output::{Reason, SoundError};
+use crate::base::device_names::{self as names, OutputDevice};
+pub use crate::base::error::output::{Reason, SoundError};
 use lanradio_sys::sound::MixerLevel;
 
 /// The name that stands for the system's default device.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::error::AppError;
+use crate::base::error::AppError;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::wav;
 

@@ -4,15 +4,15 @@
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
-use crate::console::{Console, Status};
-use crate::error::AppError;
+use crate::base::console::{Console, Status};
+use crate::base::error::AppError;
+use crate::features::station::participant::{BridgeSide, Role, Sources};
 use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
-use crate::notice::Notice;
+use crate::reporting::notice::Notice;
 use crate::runtime::config::NodeConfig;
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
-use crate::station::participant::{BridgeSide, Role, Sources};
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{interface, system, thread};

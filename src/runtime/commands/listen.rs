@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use crate::amplifier::AmplifierConfig;
 use crate::api::remotes::Remotes;
-use crate::console::Console;
-use crate::error::AppError;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::features::station::participant::{Role, Sources};
 use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
+use crate::output::amplifier::AmplifierConfig;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::local_playback::LocalPlayback;
 use crate::output::room::VolumeSettings;
@@ -15,7 +16,6 @@ use crate::output::writer::OutputConfig;
 use crate::runtime::config::{DEFAULT_BUFFER, NodeConfig, SiteOptions, SpeakerOptions};
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
-use crate::station::participant::{Role, Sources};
 use lanradio_core::playout::player::{BufferChoice, Config};
 use lanradio_core::site::room_settings::{DEFAULT_DEVICE, DEVICE, RoomValues};
 use lanradio_wire::site::Value;

@@ -3,15 +3,15 @@
 use std::io::Read;
 use std::path::Path;
 
-use crate::console::Console;
-use crate::error::AppError;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+pub(crate) use crate::features::outlets::icecast::Mount;
+use crate::features::station::participant::{Role, Sources};
 use crate::network::session::{NetworkConfig, Session};
 use crate::network::target::Target;
-pub(crate) use crate::outlets::icecast::Mount;
 use crate::runtime::config::NodeConfig;
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
-use crate::station::participant::{Role, Sources};
 use lanradio_sys::{system, terminal};
 
 /// The environment variable that holds the password, unless the address or a file supplies it.

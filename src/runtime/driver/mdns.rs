@@ -3,12 +3,12 @@
 use std::net::{IpAddr, SocketAddr};
 
 use super::servers::{Servers, port_for_others};
-use crate::console::Console;
-use crate::discovery::advertiser::station_name;
-use crate::discovery::mdns::{Advertised, Responder};
-use crate::discovery::site_id::{Membership, PublicId};
+use crate::base::console::Console;
 use crate::network::session::{Session, System};
 use crate::runtime::services::Services;
+use crate::server::discovery::advertiser::station_name;
+use crate::server::discovery::mdns::{Advertised, Responder};
+use crate::server::discovery::site_id::{Membership, PublicId};
 use lanradio_core::station::Node;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::terminal::sanitize;
@@ -113,7 +113,7 @@ fn services(
     let mut txt_records = vec![
         format!("station={name}"),
         format!("group={}", session.group),
-        format!("version={}", crate::version::VERSION),
+        format!("version={}", crate::base::version::VERSION),
         format!("role={role}"),
         format!("key={}", session.target.passphrase.is_some()),
     ];

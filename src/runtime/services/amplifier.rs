@@ -1,8 +1,8 @@
 //! The wiring of the amplifier: every service that can make the room sound keeps it on.
 
 use super::Services;
-use crate::amplifier::{Amplifier, LOOK_AHEAD};
 use crate::network::session::Platform;
+use crate::output::amplifier::{Amplifier, LOOK_AHEAD};
 use lanradio_core::playout::player::Player;
 
 impl<P: Platform> Services<P> {

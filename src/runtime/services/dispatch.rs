@@ -1,20 +1,20 @@
 //! Dispatch: each request is authorised once, and then passed to the service that lists it.
 
 use super::{Output, Services};
-use crate::announce::request::ClipCall;
 use crate::api::access::{Caller, Role, Scope};
 use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::request::Call;
-use crate::library::request::{PickCall, WithdrawalCall};
+use crate::features::announce::request::ClipCall;
+use crate::features::library::request::{PickCall, WithdrawalCall};
+use crate::features::site::access;
+use crate::features::site::request::{ForwardCall, SiteCall};
+use crate::features::station::music_source::wishes;
+use crate::features::station::request::{StationCall, VolumePlan};
+use crate::features::station::room;
+use crate::features::timetable::request::TimetableCall;
 use crate::network::session::Platform;
-use crate::site::access;
-use crate::site::request::{ForwardCall, SiteCall};
-use crate::station::music_source::wishes;
-use crate::station::request::{StationCall, VolumePlan};
-use crate::station::room;
-use crate::timetable::request::TimetableCall;
 
 impl<P: Platform> Services<P> {
     /// Handles a client's request.

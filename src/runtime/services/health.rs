@@ -3,12 +3,12 @@
 use jiff::Timestamp;
 
 use super::Services;
-use crate::amplifier::Amplifier;
-use crate::debug::{Flaw, has_flaw};
+use crate::base::debug::{Flaw, has_flaw};
+use crate::features::problems::Inputs;
+use crate::features::site::problems::overruled_edit;
+use crate::features::station::room;
 use crate::network::session::Platform;
-use crate::problems::Inputs;
-use crate::site::problems::overruled_edit;
-use crate::station::room;
+use crate::output::amplifier::Amplifier;
 use lanradio_core::site::Symptom;
 use lanradio_wire::site::Cause;
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use crate::api::request::{Call, PreparedResponse};
-use crate::library::link::LibraryLink;
-use crate::library::request::Enqueue;
+use crate::base::storage::Storage;
+use crate::features::library::link::LibraryLink;
+use crate::features::library::request::Enqueue;
+use crate::features::timetable::service::{Gathering, SoundEncoder};
 use crate::network::http_client::Job;
-use crate::notice::Notice;
 use crate::output::speaker::Speaker;
-use crate::storage::Storage;
-use crate::timetable::service::{Gathering, SoundEncoder};
+use crate::reporting::notice::Notice;
 use lanradio_core::station::outlet::Crossing;
 
 /// The parts of a computer that a node starts with, besides its session and its sources.

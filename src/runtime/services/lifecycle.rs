@@ -3,27 +3,27 @@
 use std::collections::VecDeque;
 
 use super::{Output, Parts, ServerState, Services, network};
-use crate::amplifier::Amplifier;
-use crate::announce::service::AnnounceService;
-use crate::discovery::advertiser::Advertiser;
-use crate::error::AppError;
-use crate::library::service::SiteLibrary;
+use crate::base::error::AppError;
+use crate::base::storage::identity::{Identity, Label};
+use crate::features::announce::service::AnnounceService;
+use crate::features::library::service::SiteLibrary;
+use crate::features::problems::ProblemService;
+use crate::features::resident::service::ResidentService;
+use crate::features::site::forwarder::Forwarder;
+use crate::features::site::service::SiteService;
+use crate::features::site::unused_stations::UnusedStations;
+use crate::features::station::member::{Member, MemberConfig};
+use crate::features::station::participant::{Participant, Role, Sources};
+use crate::features::station::picks::Picks;
+use crate::features::station::room::RoomSettings;
+use crate::features::station::tuner::Tuner;
+use crate::features::timetable::service::{self as timetable, TimetableService};
 use crate::network::session::{Platform, Session};
-use crate::notice::Notice;
-use crate::problems::ProblemService;
-use crate::resident::service::ResidentService;
+use crate::output::amplifier::Amplifier;
+use crate::reporting::notice::Notice;
 use crate::runtime::config::NodeConfig;
-use crate::site::forwarder::Forwarder;
-use crate::site::service::SiteService;
-use crate::site::unused_stations::UnusedStations;
+use crate::server::discovery::advertiser::Advertiser;
 use crate::sources::radio::Reach;
-use crate::station::member::{Member, MemberConfig};
-use crate::station::participant::{Participant, Role, Sources};
-use crate::station::picks::Picks;
-use crate::station::room::RoomSettings;
-use crate::station::tuner::Tuner;
-use crate::storage::identity::{Identity, Label};
-use crate::timetable::service::{self as timetable, TimetableService};
 use lanradio_core::engine;
 use lanradio_core::site::{self, Flags, Site, SpeakerConfig};
 use lanradio_core::station::node;
@@ -264,7 +264,7 @@ fn new_site(
     let station = session.target.station.name().or((!can_move).then_some(""));
     let config = site::Config {
         process: session.node,
-        version: crate::version::VERSION,
+        version: crate::base::version::VERSION,
         is_resident: options.is_resident,
         flags: Flags {
             host,
@@ -291,7 +291,7 @@ fn new_member(
     config: &NodeConfig,
     sends: bool,
 ) -> Result<Member, AppError> {
-    let (station, first_frame) = crate::debug::new_station(|| session.system.random())?;
+    let (station, first_frame) = crate::base::debug::new_station(|| session.system.random())?;
     let node = node::Config {
         node: session.node,
         name: session.name.clone(),
@@ -322,7 +322,7 @@ fn new_member(
         seed: session.system.random()?,
     };
     let mut member = Member::new(member, network(session, servers), session.now());
-    if let Some(every) = crate::debug::renewal() {
+    if let Some(every) = crate::base::debug::renewal() {
         member.engine.multicast_mut().set_renewal(every);
     }
     Ok(member)

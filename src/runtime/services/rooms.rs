@@ -3,9 +3,9 @@
 use super::Services;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
+use crate::features::site::request::{Devices, MoveTemporarily, RoomCall};
 use crate::network::session::Platform;
-use crate::notice::DeviceNews;
-use crate::site::request::{Devices, MoveTemporarily, RoomCall};
+use crate::reporting::notice::DeviceNews;
 use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{Edit, Move};
 

@@ -2,8 +2,8 @@
 
 use super::Flags;
 use super::{Id, World, flags, no_standby, track_id};
+use crate::features::station::participant::Place;
 use crate::sources::upload::uploads;
-use crate::station::participant::Place;
 use lanradio_wire::command::Change;
 use lanradio_wire::keys::{Key, Keyring};
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::{Flags, World, flags, looped, no_standby};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
-use crate::station::participant::Place;
-use crate::station::request::{ChangeQueue, GetQueue, MayAnnounce, MayUpload, Stop};
+use crate::features::station::participant::Place;
+use crate::features::station::request::{ChangeQueue, GetQueue, MayAnnounce, MayUpload, Stop};
 use lanradio_wire::command::Change;
 
 #[test]

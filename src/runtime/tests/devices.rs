@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::storage::Card;
 use super::{Flags, Id, World, flags, resident};
 use crate::api::code::ErrorCode;
-use crate::site::request::{GetDevices, GetSite, TestSound};
+use crate::features::site::request::{GetDevices, GetSite, TestSound};
 use lanradio_core::site::Edit;
 use lanradio_core::site::room_settings::{DEVICE, RoomValues};
 use lanradio_wire::room::VolumeChange;

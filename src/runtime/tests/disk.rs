@@ -10,14 +10,14 @@ use std::rc::Rc;
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, TrySendError, bounded, unbounded};
 
-use crate::address::address_of;
-use crate::error::AppError;
+use crate::base::address::address_of;
+use crate::base::error::AppError;
+use crate::features::station::request::SILENT_PACKET;
 use crate::sources::encoder::{Encoded, Encoder, Encoding, Next};
 use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::voice::Voice;
 use crate::sources::workers::Workers;
-use crate::station::request::SILENT_PACKET;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;

@@ -1,7 +1,7 @@
 //! Tests with files that disappear, are damaged, or are very numerous or very long.
 
 use super::{Flags, World, flags, looped};
-use crate::station::participant::Place;
+use crate::features::station::participant::Place;
 use lanradio_wire::command::Change;
 
 /// A world with `count` songs of this length, and their names.

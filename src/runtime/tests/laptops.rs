@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{Flags, Id, World, flags, no_standby, node};
-use crate::monitor::problem::Code;
 use crate::output::device::desktop::Silence;
 use crate::output::device::feed::InStep;
+use crate::reporting::monitor::problem::Code;
 use lanradio_core::playout::player::BufferChoice;
 use lanradio_wire::command::Change;
 

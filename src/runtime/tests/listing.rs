@@ -5,11 +5,11 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::{Flags, World, flags, looped, to_json};
-use crate::monitor::metrics;
-use crate::station::news::NewsBoard;
-use crate::station::publisher::Publisher;
-use crate::station::request::GetStatus;
-use crate::station::songs::Selection;
+use crate::features::station::news::NewsBoard;
+use crate::features::station::publisher::Publisher;
+use crate::features::station::request::GetStatus;
+use crate::features::station::songs::Selection;
+use crate::reporting::monitor::metrics;
 use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::command::Change;

@@ -8,9 +8,9 @@ use crossbeam_channel::Sender;
 
 use super::disk::Frame;
 use super::*;
+use crate::features::station::live_source::LiveSource;
 use crate::sources::live::DEFAULT_IDLE;
 use crate::sources::live::capture::{Capture, Captured, Input};
-use crate::station::live_source::LiveSource;
 use Heard::{Music, Tone};
 use lanradio_media::opus::{Decoder, FRAME_VALUES};
 use lanradio_wire::time::Instant;

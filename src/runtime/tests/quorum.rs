@@ -1,7 +1,7 @@
 //! What users learn about a quorum that is too low, or that is not reached.
 
 use super::{Flags, Id, World, flags, looped, no_standby};
-use crate::monitor::problem::Code;
+use crate::reporting::monitor::problem::Code;
 
 /// A sender and two rooms, of which the second is no standby.
 fn station(quorum: u16) -> (World, [Id; 3]) {

@@ -118,7 +118,7 @@ fn a_radio_behind_the_songs_of_another_sender_is_not_recorded_meanwhile() {
 #[test]
 #[ignore = "slow"]
 fn a_radio_continues_in_a_new_encoding_before_its_frame_numbers_run_out() {
-    crate::debug::RECORDING_FRAMES.set(Some(2_000));
+    crate::base::debug::RECORDING_FRAMES.set(Some(2_000));
     for (flags, leads) in [(looped(), true), (flags(), false)] {
         let (mut world, room) = playing(if leads { &[JAZZ, NEWS] } else { &["song"] }, &flags);
         if !leads {

@@ -8,7 +8,7 @@ use super::{Id, World};
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, PendingResponse, Request};
-use crate::library::request::{Choice, Enqueue, Enqueued, Undo, When};
+use crate::features::library::request::{Choice, Enqueue, Enqueued, Undo, When};
 use crate::sources::song_list::{Found, Songs};
 use crate::sources::workers::Workers;
 use lanradio_catalog::{Catalog, Record, SongId, Volume, VolumeBuilder, VolumeId};

@@ -7,8 +7,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::world::Ether;
-use crate::storage::disk::{Disk, Listed};
-use crate::storage::{Executor, Format, Job, StorageError, Worker};
+use crate::base::storage::disk::{Disk, Listed};
+use crate::base::storage::{Executor, Format, Job, StorageError, Worker};
 use lanradio_core::station::random::Random;
 use lanradio_sys::thread::ThreadError;
 use lanradio_wire::time::Instant;

@@ -4,8 +4,8 @@ use jiff::tz::TimeZone;
 
 use super::storage::Card;
 use super::{Id, World, flags, resident};
-use crate::site::request::{GetSite, MoveTemporarily};
-use crate::timetable::request::EditTimetable;
+use crate::features::site::request::{GetSite, MoveTemporarily};
+use crate::features::timetable::request::EditTimetable;
 use lanradio_core::site::{Edit, Move};
 use lanradio_timetable::{self as timetable, Action, Rule};
 

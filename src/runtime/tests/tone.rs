@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::storage::Card;
 use super::{Flags, Id, World, flags, resident};
 use crate::api::code::ErrorCode;
-use crate::site::request::GetSite;
+use crate::features::site::request::GetSite;
 use lanradio_core::site::Edit;
 use lanradio_core::site::room_settings::{BASS, RoomSetting, RoomValues, TREBLE};
 use lanradio_wire::site::Value;

@@ -2,7 +2,7 @@
 
 use super::storage::Card;
 use super::{Flags, Id, World, flags, looped, resident};
-use crate::library::request::{Choice, Enqueue};
+use crate::features::library::request::{Choice, Enqueue};
 use lanradio_core::site::Edit;
 use lanradio_wire::Channel;
 

@@ -2,9 +2,9 @@
 
 use super::storage::Card;
 use super::{Flags, Id, World, flags, looped, resident};
-use crate::library::request::When;
-use crate::site::request::GetSite;
-use crate::station::participant::Role;
+use crate::features::library::request::When;
+use crate::features::site::request::GetSite;
+use crate::features::station::participant::Role;
 use lanradio_core::site::{Edit, Move, temporary_stations};
 
 /// A resident terrace, and the host of the station "News" that has a song queued.

@@ -18,7 +18,7 @@ use super::protocol::{
 };
 use super::{answers, lookups};
 use crate::api::access::Role;
-use crate::library::request::{Choice, When};
+use crate::features::library::request::{Choice, When};
 use crate::server::pending::PendingHandle;
 use lanradio_core::site::{Saved, SavedEdit};
 use lanradio_wire::TrackId;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::database::is_loose;
 use super::protocol::{Changes, Subsystem};
-use crate::station::news::News;
+use crate::features::station::news::News;
 use lanradio_wire::TrackId;
 
 /// When this server saw the library and the playlists change. The site keeps no such times, but clients need them to refresh their caches.

@@ -10,9 +10,9 @@ use super::protocol::Changes;
 use super::stamps::Stamps;
 use super::view::View;
 use crate::api::handle::NodeHandle;
-use crate::library::service::SiteLibrary;
+use crate::features::library::service::SiteLibrary;
+use crate::features::station::news::{News, NewsBoard};
 use crate::server::backend::Backend;
-use crate::station::news::{News, NewsBoard};
 use lanradio_sys::clock::Clock;
 use lanradio_wire::time::Instant;
 

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::protocol::{Field, Tagged};
 use crate::api::fields::ms_of;
-use crate::station::songs::{self, track_id};
+use crate::features::station::songs::{self, track_id};
 use lanradio_catalog::Song;
 use lanradio_wire::TrackId;
 

@@ -16,9 +16,9 @@ use super::pace::RateLimiter;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::http::response::content;
-use crate::site::report::Report;
-use crate::station::news::{News, NewsBoard, Watcher};
-use crate::station::songs::Selection;
+use crate::features::site::report::Report;
+use crate::features::station::news::{News, NewsBoard, Watcher};
+use crate::features::station::songs::Selection;
 use lanradio_sys::clock::Clock;
 
 /// The first line of each stream, which sets the browser's reconnection delay in milliseconds.

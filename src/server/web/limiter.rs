@@ -20,7 +20,7 @@ use crate::api::code::ErrorCode;
 use crate::api::http::client::RouteClient;
 use crate::api::http::limits::Limits;
 use crate::api::http::response::refused;
-use crate::outlets::routes::STREAM;
+use crate::features::outlets::routes::STREAM;
 use crate::server::pending::PendingHandle;
 use lanradio_wire::signature::Signer;
 

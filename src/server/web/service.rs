@@ -14,9 +14,9 @@ use super::pace::RateLimiter;
 use super::router::ROUTER;
 use crate::api::http::client::{Refusals, Shared};
 use crate::api::http::limits::Limits;
-use crate::library::service::SiteLibrary;
+use crate::features::library::service::SiteLibrary;
+use crate::features::station::news::NewsBoard;
 use crate::server::backend::Backend;
-use crate::station::news::NewsBoard;
 use lanradio_sys::random::RandomError;
 
 /// Responds to the HTTP requests for one node. Clones share their state.
@@ -75,8 +75,8 @@ mod tests {
     use axum::body::Body;
 
     use super::*;
-    use crate::key::passphrase::Passphrase;
-    use crate::station::request::StationCall;
+    use crate::base::key::passphrase::Passphrase;
+    use crate::features::station::request::StationCall;
     use lanradio_sys::wait::Waiter;
     use lanradio_wire::keys::{Key, Keyring};
 

@@ -12,9 +12,9 @@ use axum::response::Response;
 
 use super::auth::Access;
 use crate::api::http::client::RouteClient;
+use crate::features::station::news::Rooms;
+use crate::features::station::request::GetRooms;
 use crate::network::http_client::NONCE;
-use crate::station::news::Rooms;
-use crate::station::request::GetRooms;
 
 /// Lets the page read the timestamps from which it estimates the station's clock.
 const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-origin");

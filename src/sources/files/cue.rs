@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::playlists::text::Text;
-use crate::error::music::{CueError, MAX_CUE_TRACKS};
+use crate::base::error::music::{CueError, MAX_CUE_TRACKS};
 use lanradio_media::tags::clean;
 
 /// Times are given in minutes, seconds and CD sectors.

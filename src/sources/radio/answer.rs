@@ -8,7 +8,7 @@ use std::path::Path;
 use super::connection::{Connection, Extent, RadioClient};
 use super::error::RadioError;
 use super::socket::ANSWER_TIMEOUT;
-use crate::address::Address;
+use crate::base::address::Address;
 use crate::sources::files::playlists::{self, Kind};
 use lanradio_sys::clock::Clock;
 

@@ -12,7 +12,7 @@ use super::proxy::Proxies;
 use super::reach::Reach;
 use super::socket::{self, Socket, USER_AGENT};
 use super::title;
-use crate::address::Address;
+use crate::base::address::Address;
 use lanradio_media::tags::Tags;
 
 /// The same limit as in browsers.

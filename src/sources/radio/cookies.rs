@@ -5,7 +5,7 @@
 
 use std::net::Ipv4Addr;
 
-use crate::address::Address;
+use crate::base::address::Address;
 
 /// The minimum capacities of RFC 6265, section 6.1. The oldest cookie makes room for a new one.
 const MAX_COOKIES: usize = 50;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::error::RadioError;
-use crate::address::Address;
+use crate::base::address::Address;
 
 /// The variables for each scheme, in order of precedence.
 const FOR_HTTP: [&str; 4] = ["http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"];

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
 use super::error::RadioError;
-use crate::address::{Address, address_of};
+use crate::base::address::{Address, address_of};
 use lanradio_sys::system::interfaces::networks;
 
 /// The IPv4 networks that are not globally reachable (RFC 6890), with their prefix lengths. The documentation networks lead nowhere, and

@@ -8,7 +8,7 @@ use super::connection::{Connection, Extent, RadioClient};
 use super::error::RadioError;
 use super::history::History;
 use super::mirrors::race;
-use crate::address::Address;
+use crate::base::address::Address;
 
 /// Short enough to try several mirrors with the audio that is still buffered after a stall.
 const HEAD_START: Duration = Duration::from_millis(400);

@@ -18,7 +18,7 @@ use ureq::unversioned::transport::{
     TransportAdapter,
 };
 
-use crate::address::Address;
+use crate::base::address::Address;
 
 /// How long the name lookup, the connection and the start of the response may each take.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);

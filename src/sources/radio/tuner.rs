@@ -13,7 +13,7 @@ use super::proxy::Proxies;
 use super::reach::Reach;
 use super::rejoin::Link;
 use super::stream::{Listener, Route, Stream};
-use crate::address::Address;
+use crate::base::address::Address;
 
 /// The maximum number of playlists that one address may lead to.
 const MAX_LISTS: usize = 8;

@@ -3,11 +3,11 @@
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::notice::DeviceNews;
 use crate::output::device::clock::Learned;
 use crate::output::device::desktop::Silence;
 use crate::output::device::feed::DeviceFeed;
 use crate::output::device::sound::DeviceChoice;
+use crate::reporting::notice::DeviceNews;
 use lanradio_wire::time::Instant;
 
 /// A change of the device. Only a report with `news` is shown to the user.

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::link::Shared;
+use crate::base::unsaved;
 use crate::output::device::memory::DeviceMemory;
 use crate::output::device::stream::OpenDevice;
-use crate::unsaved;
 use lanradio_wire::time::Instant;
 
 /// A device's rate is saved again only if it has changed by this much, in ppm.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::rings::{Drain, Feed};
 use super::{OpenDevice, Options};
-use crate::device_names::sink_name;
+use crate::base::device_names::sink_name;
 use crate::output::device::callback::{DeviceHealth, Trouble};
 use crate::output::device::desktop::sink_of_environment;
 use lanradio_media::SAMPLE_RATE;

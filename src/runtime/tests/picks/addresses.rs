@@ -3,8 +3,8 @@
 use super::super::disk::DEAD_RADIO;
 use super::super::looped;
 use super::{JAZZ, on_air};
-use crate::library::request::{Choice, Enqueue, When};
-use crate::station::request::Stop;
+use crate::features::library::request::{Choice, Enqueue, When};
+use crate::features::station::request::Stop;
 use lanradio_wire::command::Change;
 
 fn address(address: &str, when: When) -> Enqueue {

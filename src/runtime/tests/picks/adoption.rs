@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::storage::Card;
 use super::super::{Id, World, flags, looped, resident};
 use super::{JAZZ, SONGS, everything, is_playing, offer_many, on_air, rooms, save_radio};
-use crate::library::request::{Enqueue, When};
+use crate::features::library::request::{Enqueue, When};
 use lanradio_wire::command::Change;
 
 /// Asserts that a room has played the first `count` of these one-minute songs, whole and in order.

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use super::super::site_library::FOLDER;
 use super::super::{Id, World, flags};
 use super::rooms;
+use crate::features::station::participant::Role;
 use crate::sources::song_list::Songs;
-use crate::station::participant::Role;
 use lanradio_wire::command::Change;
 
 /// `send --loop FOLDER` or `send --fallback FOLDER`, two seconds into the first of a, c and x.

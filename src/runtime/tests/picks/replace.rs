@@ -3,9 +3,9 @@
 use super::super::{World, flags, looped, no_standby};
 use super::wishes::ask;
 use super::{everything, is_playing, offer_many, on_air, rooms, save_radio};
-use crate::library::request::{Enqueue, When};
-use crate::station::participant::Role;
-use crate::station::request::Stop;
+use crate::features::library::request::{Enqueue, When};
+use crate::features::station::participant::Role;
+use crate::features::station::request::Stop;
 use lanradio_wire::command::{Change, Repeat};
 
 fn loop_of(world: &mut World, songs: &[&str]) -> Enqueue {

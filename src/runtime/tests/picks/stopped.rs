@@ -7,9 +7,9 @@ use super::super::{Flags, Id, World, flags, no_standby, resident};
 use super::wishes::ask;
 use super::{is_playing, rooms};
 use crate::api::error::RequestError;
-use crate::library::request::When;
-use crate::station::request::Stop;
-use crate::timetable::request::EditTimetable;
+use crate::features::library::request::When;
+use crate::features::station::request::Stop;
+use crate::features::timetable::request::EditTimetable;
 use lanradio_timetable::{Action, Edit, Rule};
 use lanradio_wire::command::Change;
 

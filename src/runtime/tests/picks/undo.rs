@@ -4,8 +4,8 @@ use super::super::{Id, World, flags, looped};
 use super::wishes::ask;
 use super::{JAZZ, everything, is_playing, offer_many, on_air, rooms, save_radio};
 use crate::api::error::RequestError;
-use crate::library::request::{Enqueue, Undo, When};
-use crate::station::participant::Place;
+use crate::features::library::request::{Enqueue, Undo, When};
+use crate::features::station::participant::Place;
 use lanradio_wire::command::Change;
 
 fn remove(world: &mut World, node: Id, titles: &[&str]) {

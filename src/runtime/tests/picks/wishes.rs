@@ -7,8 +7,8 @@ use super::{SONGS, is_playing, on_air, save_radio};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
-use crate::library::request::{Enqueue, Enqueued, When, Withdraw, WithdrawAt};
-use crate::station::request::MayUpload;
+use crate::features::library::request::{Enqueue, Enqueued, When, Withdraw, WithdrawAt};
+use crate::features::station::request::MayUpload;
 use lanradio_core::site::{Edit, GuestMode};
 use lanradio_wire::command::{Change, Repeat};
 

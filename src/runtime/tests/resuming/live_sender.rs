@@ -3,9 +3,9 @@
 use crossbeam_channel::Sender;
 
 use super::*;
+use crate::features::station::live_source::LiveSource;
 use crate::sources::live::DEFAULT_IDLE;
 use crate::sources::live::capture::{Capture, Captured, Input};
-use crate::station::live_source::LiveSource;
 
 const RATE: u32 = 48_000;
 

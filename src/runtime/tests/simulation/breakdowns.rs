@@ -3,9 +3,9 @@
 use super::building::{Building, SONGS, Side};
 use super::checks::{Rule, Violation, violated};
 use super::model::Music;
+use crate::features::station::request::Stop;
 use crate::runtime::tests::problems::STATION_CHANNELS;
 use crate::runtime::tests::{Id, flags, no_standby};
-use crate::station::request::Stop;
 
 /// The size of the site during a breakdown, including the laptop that sends.
 const NODES: usize = 10;

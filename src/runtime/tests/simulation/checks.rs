@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use super::building::{Building, SONG_S, SONGS, Side};
 use super::model::{Music, Setting};
+use crate::features::site::request::GetSite;
+use crate::features::station::request::GetQueue;
+use crate::features::station::songs::Selection;
 use crate::runtime::tests::{Id, to_json, track_id};
-use crate::site::request::GetSite;
-use crate::station::request::GetQueue;
-use crate::station::songs::Selection;
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::building::{Building, Side};
 use super::checks::{Rule, Violation, violated};
 use super::model::Music;
-use crate::monitor::problem::{Code, Problem};
+use crate::reporting::monitor::problem::{Code, Problem};
 use crate::runtime::tests::Id;
 
 /// A room may be silent for this long before a problem has to name it.

@@ -1,9 +1,9 @@
 //! What each station plays, as a computer outside that station reports it.
 
+use crate::features::site::report::now_playing::NowPlaying;
+use crate::features::site::request::GetSite;
+use crate::features::station::request::GetQueue;
 use crate::runtime::tests::{Flags, Id, World, flags, no_standby};
-use crate::site::report::now_playing::NowPlaying;
-use crate::site::request::GetSite;
-use crate::station::request::GetQueue;
 use lanradio_wire::command::Change;
 use lanradio_wire::directory::song::Current;
 

@@ -2,7 +2,7 @@
 
 use super::super::{Id, World, flags};
 use super::{add_rules, first_rule, play};
-use crate::timetable::request::{EditTimetable, TryRule};
+use crate::features::timetable::request::{EditTimetable, TryRule};
 use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Edit, Rule};
 

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::super::storage::Card;
 use super::super::{Id, World, flags, resident};
 use super::{add_rules, first_rule, play};
-use crate::library::request::{Choice, Enqueue, When};
-use crate::timetable::request::TryRule;
+use crate::features::library::request::{Choice, Enqueue, When};
+use crate::features::timetable::request::TryRule;
 
 const SONGS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 /// Songs that leave no time to encode the next one, and songs that do, in seconds.

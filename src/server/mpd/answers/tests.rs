@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::database::tests::database;
 use super::super::view::tests::{empty, news, queue, view};
 use super::*;
-use crate::station::news::Queue;
+use crate::features::station::news::Queue;
 
 fn said(view: &View, line: &str) -> String {
     let command = Command::read(line).1.unwrap();

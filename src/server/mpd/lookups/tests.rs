@@ -190,7 +190,7 @@ fn duet_is_listed_and_found_under_both_artists() {
 #[test]
 fn folder_lists_its_playlist_files_last() {
     let database = Database {
-        catalog: crate::library::choice::tests::catalog().into(),
+        catalog: crate::features::library::choice::tests::catalog().into(),
         ..database("")
     };
     assert!(

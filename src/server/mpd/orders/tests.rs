@@ -2,7 +2,7 @@
 
 use super::super::view::tests::{empty, news, queue, view};
 use super::*;
-use crate::station::news::Queue;
+use crate::features::station::news::Queue;
 
 /// A song by its letter.
 fn song(letter: char) -> TrackId {

@@ -126,7 +126,7 @@ fn a_radio_is_named_by_its_fragment_or_else_by_its_host() {
 #[test]
 fn playlist_files_are_listed_and_read_but_not_changed() {
     let database = Database {
-        catalog: crate::library::choice::tests::catalog().into(),
+        catalog: crate::features::library::choice::tests::catalog().into(),
         ..database("")
     };
     let (catalog, saved) = (&database.catalog, saved());

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::super::database::tests::catalog;
 use super::*;
-use crate::monitor::status::Role;
-use crate::station::news::Rooms;
+use crate::features::station::news::Rooms;
+use crate::reporting::monitor::status::Role;
 use lanradio_core::station::queue::SourceId;
 use lanradio_wire::command::Repeat;
 

@@ -13,12 +13,12 @@ use serde_json::{Serializer, Value, json};
 use super::{DOCUMENT, PATH};
 use crate::api::description::Description;
 use crate::api::http::limits::Limits;
+use crate::features::{announce, library, outlets, saved, site, station, timetable};
 use crate::network::http_client::NONCE;
 use crate::server::backend::Backend;
 use crate::server::web::router::{ROUTER, UNKNOWN_COMMANDS};
 use crate::server::web::service::HttpService;
 use crate::server::web::{auth, events, page};
-use crate::{announce, library, outlets, saved, site, station, timetable};
 use lanradio_sys::wait::Waiter;
 
 /// If this variable is set, the test rewrites the committed file.

@@ -17,11 +17,11 @@ use crate::api::access::Permission;
 use crate::api::calls::Envelope;
 use crate::api::error::RequestError;
 use crate::api::http::limits::Limits;
-use crate::library::service::{Config, SiteLibrary};
+use crate::features::library::service::{Config, SiteLibrary};
+use crate::features::timetable::request::TimetableCall;
 use crate::server::backend::Backend;
 use crate::server::web::openapi::DOCUMENT;
 use crate::server::web::service::HttpService;
-use crate::timetable::request::TimetableCall;
 use lanradio_sys::wait::Waiter;
 
 const SONG: &str = "000102030405060708090a0b0c0d0e0f";

@@ -6,7 +6,7 @@
 use std::io::Read;
 use std::path::Path;
 
-use crate::error::music::MusicError;
+use crate::base::error::music::MusicError;
 use crate::sources::item::Item;
 use lanradio_sys::shares::WatchedFile;
 

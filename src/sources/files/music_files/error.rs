@@ -1,6 +1,6 @@
 //! The errors that a search for music tolerates, and their warnings.
 
-use crate::error::music::MusicError;
+use crate::base::error::music::MusicError;
 use crate::sources::files::playlists::PlaylistError;
 
 /// Warnings beyond this number are only counted.

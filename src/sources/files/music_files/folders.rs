@@ -14,7 +14,7 @@ use super::budget::{Budget, MAX_DEPTH, MAX_FILES, MAX_FOLDERS};
 use super::error::Problems;
 use super::locator::Locator;
 use super::sheets;
-use crate::error::music::MusicError;
+use crate::base::error::music::MusicError;
 use crate::sources::files::names::{is_clutter, is_cue_sheet, is_music};
 use crate::sources::item::Item;
 use lanradio_sys::shares;

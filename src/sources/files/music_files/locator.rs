@@ -13,8 +13,8 @@ use percent_encoding::percent_decode_str;
 
 use super::listings::{Listings, Step, TAIL_NAMES};
 use super::words::{lacks_scheme, path_of_file_url, percent_decoded};
-use crate::address::address_of;
-use crate::error::music::MusicError;
+use crate::base::address::address_of;
+use crate::base::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
 use crate::sources::files::playlists::Entry;
 use crate::sources::item::Item;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use super::budget::Budget;
 use super::locator::Locator;
-use crate::error::music::MusicError;
+use crate::base::error::music::MusicError;
 use crate::sources::files::cue::{self, Sheet, Track};
 use crate::sources::files::names::is_music;
 use crate::sources::item::{Item, Part};

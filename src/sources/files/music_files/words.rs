@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 
-use crate::address::address_of;
-use crate::error::music::MusicError;
+use crate::base::address::address_of;
+use crate::base::error::music::MusicError;
 use crate::sources::files::names::{has_scheme, in_home};
 use lanradio_sys::shares;
 use lanradio_sys::system::files::path_of;

@@ -9,7 +9,7 @@ use cpal::{BufferSize, ErrorKind, FromSample, SampleFormat, SizedSample, StreamC
 use ringbuf::traits::{Consumer, Producer, Split};
 use ringbuf::{HeapCons, HeapRb};
 
-use crate::device_names::{self as names, OutputDevice};
+use crate::base::device_names::{self as names, OutputDevice};
 use crate::output::device::sound::{
     DeviceChoice, Reason, SoundError, Way, chosen, device_error, host, list_devices, quietly,
     refused,

@@ -1,0 +1,94 @@
+//! The `doctor` command: diagnoses this computer and its network, and suggests remedies.
+//!
+//! * `computer`: interfaces, buffers, sound device, clock and disk
+//! * `rooms`: how each room gets its sound, according to the leader
+//! * `site`: passphrases, and the site's list of problems
+//! * `timetable`: the site's time
+//! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
+//! * `stream`: loss and bursts of the music
+//! * `network`: what those results imply about firewalls, switches and the other computers
+//!
+//! The command does not join the station, plays nothing, and reads no firewall rules. It judges only by the packets that arrive.
+
+mod computer;
+pub mod devices;
+mod finding;
+mod network;
+mod probe;
+mod rooms;
+mod site;
+mod sound_device;
+mod stream;
+mod timetable;
+
+use std::time::Duration;
+
+use crate::api::endpoint::Timeout;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::features::site::commands::survey::Survey;
+use crate::network::client::CommandClient;
+use crate::network::session::{NetworkConfig, Session};
+use crate::network::target::Target;
+use crate::output::writer::OutputConfig;
+pub use finding::Findings;
+use lanradio_sys::sockets::Join;
+use rooms::Rooms;
+use sound_device::Listeners;
+
+const MEMBERSHIP_REMEDY: &str = "try another --interface or --group; if the error is \"No buffer space available\", raise net.ipv4.igmp_max_memberships with sysctl";
+
+/// Checks this computer and its sound device `output`, and probes the network for `duration`. As for `listen`, the site's
+/// choice replaces the default device.
+///
+/// # Errors
+/// If a basic resource such as a thread is unavailable. An unusable interface or group is a finding, not an error.
+pub fn run(
+    config: &NetworkConfig,
+    target: &Target,
+    output: &OutputConfig,
+    duration: Duration,
+    console: &mut dyn Console,
+) -> Result<Findings, AppError> {
+    let mut findings = Findings::default();
+    computer::interfaces(config, &mut findings)?;
+    let mut listeners = Listeners::default();
+    // Unicast queries are meant for a node that runs on this computer.
+    let join = Join {
+        host: false,
+        ..Join::ALL
+    };
+    match Session::begin(config, target, join, console) {
+        Ok(mut session) => {
+            findings.ok(
+                "membership",
+                format!(
+                    "joined the group {} on {}",
+                    session.group,
+                    session.interface()
+                ),
+            );
+            computer::buffers(&session, &mut findings);
+            console.note(&format!("testing the network for {duration:?}"));
+            let rooms = Rooms::fetch(&mut session, console);
+            let probe = probe::run(&mut session, &rooms, duration)?;
+            let own = session.system.sockets.local_addr().ip();
+            rooms.report(&mut findings);
+            network::judge(&probe, &rooms, &session, &mut findings);
+            let client = &mut CommandClient::new(&mut session, console);
+            let survey = Survey::take(client, Timeout::Ordinary);
+            site::judge(&survey, &probe, client.session, &mut findings);
+            timetable::judge(client, &mut findings);
+            listeners = Listeners::at(own, &probe, &survey.report);
+        }
+        Err(AppError::Interface(_)) => {} // already reported by `computer::interfaces`
+        Err(AppError::Sockets(error)) => {
+            findings.problem("membership", error.to_string(), MEMBERSHIP_REMEDY);
+        }
+        Err(error) => return Err(error),
+    }
+    sound_device::check(output, &listeners, &mut findings)?;
+    computer::clock(&mut findings);
+    computer::disk(&mut findings);
+    Ok(findings)
+}

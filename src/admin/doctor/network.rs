@@ -1,0 +1,411 @@
+//! Diagnosis of firewalls, switches and other computers from the results of the network probe.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::finding::Findings;
+use super::probe::{Node, Probe};
+use super::rooms::Rooms;
+use super::site;
+use super::stream::Stream;
+use crate::network::http_client::{self, FetchError};
+use crate::network::neighbours::is_neighbour;
+use crate::network::session::Session;
+use crate::reporting::monitor::health_details::{clock, of_ms};
+use lanradio_core::station::multicast_health::Link;
+use lanradio_sys::sockets::ports;
+use lanradio_sys::system::sockets::has_old_querier;
+use lanradio_wire::at_port;
+
+/// The highest acceptable packet loss, in per cent. Repair copes with twice as much, which leaves a margin for a bad minute.
+const MAX_LOSS_PERCENT: f64 = 5.0;
+/// The buffer should cover this many slow round trips, because a repair may need several.
+const ROUND_TRIPS: u32 = 5;
+/// The buffer that is assumed if no station is on air.
+const USUAL_BUFFER: Duration = Duration::from_millis(500);
+/// The fewest pings or frames from which a result is reported.
+const MIN_SAMPLES: usize = 8;
+/// Clocks that differ by more than this make logs hard to compare.
+const MAX_CLOCK_OFFSET: Duration = Duration::from_secs(60);
+const TCP_TIMEOUT: Duration = Duration::from_secs(1);
+const TCP_TRIES: usize = 3;
+
+const SWITCH_REMEDY: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
+const FILTER_REMEDY: &str = "on the access point, turn off multicast filters";
+const DTIM_REMEDY: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
+const UNICAST_REMEDY: &str = "unless a player such as VLC needs the multicast, run `lanradio site separate-streams on`, then stop the music and start it again";
+const WEAK_LINK_REMEDY: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
+
+pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &mut Findings) {
+    if session.system.sockets.interface().link(session.group.ip()) != Link::There {
+        return; // already reported, and every other check would fail because of it
+    }
+    let has_multicast = !session.system.sockets.interface().lacks_multicast();
+    let has_querier = has_multicast && querier(probe, session, findings);
+    if has_multicast && !session.hears_itself {
+        findings.problem(
+            "firewall",
+            "this computer does not receive its own multicast packets: its firewall drops them",
+            &firewall_remedy("udp", session),
+        );
+    }
+    let has_strangers = site::strangers(session, findings);
+    if probe.nodes.is_empty() && !has_strangers {
+        let start = format!(
+            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH_REMEDY}"
+        );
+        let report = if session.system.sockets.interface().loopback {
+            Findings::note
+        } else {
+            Findings::problem
+        };
+        report(
+            findings,
+            "others",
+            "no other computer answers: either none is running lanradio, or the network drops multicast and broadcast",
+            &session.other_stations().unwrap_or(start),
+        );
+    }
+    if rooms.are_all_on_unicast() && !is_unicast_only(session) {
+        let text = "all rooms get their sound by unicast, but the station also sends it by multicast, which takes airtime on Wi-Fi";
+        findings.note("delivery", text, UNICAST_REMEDY);
+    }
+    if let Some(stream) = &probe.stream {
+        music(stream, session, findings);
+    }
+    let buffer = probe
+        .stream
+        .as_ref()
+        .map_or(USUAL_BUFFER, |stream| stream.buffer);
+    for (at, node) in probe
+        .nodes
+        .iter()
+        .filter(|(_, node)| node.pings >= MIN_SAMPLES)
+    {
+        let other = Other {
+            who: format!("{} ({})", node.name, at.ip()),
+            at: *at,
+            node,
+            delivery: rooms.delivery_at(*at),
+            is_responder: session.responders().contains(at),
+            has_querier,
+            session,
+        };
+        if node.has_left(probe.ended) {
+            findings.note(
+                "others",
+                format!("{} left during the test", other.who),
+                "if that is unexpected, run `lanradio doctor` again",
+            );
+            continue;
+        }
+        let is_first_release = other.check_tcp(findings);
+        if !is_first_release {
+            other.check_paths(findings);
+            other.check_quality(buffer, findings);
+            other.check_version_and_clock(findings);
+        }
+    }
+}
+
+/// Reports whether the network has an IGMP or MLD querier, and returns true if so.
+fn querier(probe: &Probe, session: &Session, findings: &mut Findings) -> bool {
+    let interface = session.system.sockets.interface();
+    let is_there =
+        probe.querier == Some(true) || session.group.is_ipv4() && has_old_querier(interface);
+    if is_there {
+        findings.ok(
+            "querier",
+            "there is a querier, so switches keep track of which computers listen",
+        );
+    } else if !interface.loopback {
+        let text = match probe.querier {
+            Some(_) => "no querier was heard; a querier sends a query only about every two minutes",
+            None => "cannot check for a querier: that needs root on Linux",
+        };
+        let remedy = "if multicast stops after a few minutes, check with `sudo -E lanradio doctor --duration 130s`, and turn on the router's IGMP querier";
+        findings.note("querier", text, remedy);
+    }
+    is_there
+}
+
+/// Whether a leader was found that can send by unicast: only such leaders answer queries.
+fn offers_unicast(session: &Session) -> bool {
+    session.search.leaders_of_group().next().is_some()
+}
+
+fn is_unicast_only(session: &Session) -> bool {
+    let mut leaders = session.search.leaders_of_group();
+    leaders.any(|(_, here)| here.is_unicast_only)
+}
+
+fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
+    let (sent, arrived) = stream.frames();
+    if is_unicast_only(session) {
+        return findings.ok("delivery", "the station sends its music only by unicast");
+    }
+    if sent < MIN_SAMPLES {
+        return;
+    }
+    let instead = if offers_unicast(session) {
+        "; a room here gets the music by unicast instead"
+    } else {
+        ""
+    };
+    let text = format!("{arrived} of {sent} audio packets arrived by multicast");
+    match loss_percent(sent, arrived) {
+        _ if arrived == 0 => {
+            let text = format!(
+                "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}{instead}",
+                session.group.port()
+            );
+            findings.problem("firewall", text, &firewall_remedy("udp", session));
+        }
+        loss if loss > MAX_LOSS_PERCENT => findings.problem(
+            "loss",
+            format!("{text}: a loss of {loss:.0} %{instead}"),
+            WEAK_LINK_REMEDY,
+        ),
+        _ => findings.ok("loss", text),
+    }
+    if let Some(interval) = stream.burst_interval() {
+        let text = format!(
+            "multicast arrives in bursts every {} ms, as from an access point that holds it for sleeping devices",
+            interval.as_millis()
+        );
+        if 2 * interval > stream.buffer {
+            findings.problem("bursts", text + instead, DTIM_REMEDY);
+        } else {
+            findings.note("bursts", text, DTIM_REMEDY);
+        }
+    }
+}
+
+/// Another node, with the context that its checks need.
+struct Other<'a> {
+    /// Its name and address, for messages.
+    who: String,
+    at: SocketAddr,
+    node: &'a Node,
+    /// How it receives audio, if the leader reports that.
+    delivery: Option<&'a str>,
+    /// It answers queries, so it can subscribe to a station that starts later.
+    is_responder: bool,
+    has_querier: bool,
+    session: &'a Session,
+}
+
+impl Other<'_> {
+    /// Tests the node's TCP port. Returns true if the node runs the first release, which neither serves `/nonce` nor answers pings.
+    fn check_tcp(&self, findings: &mut Findings) -> bool {
+        let who = &self.who;
+        let port = self.node.http_port;
+        if port == 0 || self.session.system.signals.stop_asked() {
+            return false;
+        }
+        let mut tries = (0..TCP_TRIES)
+            .map(|_| http_client::nonce(self.session.home(), at_port(self.at, port), TCP_TIMEOUT));
+        match tries.find(|answer| !matches!(answer, Err(FetchError::Failed { .. }))) {
+            Some(Err(FetchError::Refused { status: 404, .. })) => {
+                findings.problem(
+                    "version",
+                    format!("{who} runs an older version of lanradio, which `doctor` cannot test"),
+                    "update lanradio on that computer",
+                );
+                return true;
+            }
+            Some(_) => {}
+            None => {
+                let text = format!(
+                    "{who} does not answer on TCP port {port}: a firewall prevents other computers from copying its music"
+                );
+                findings.problem(
+                    "firewall",
+                    text,
+                    &format!("on that computer, {}", firewall_remedy("tcp", self.session)),
+                );
+            }
+        }
+        false
+    }
+
+    fn check_paths(&self, findings: &mut Findings) {
+        let who = &self.who;
+        let inbound = self.node.inbound;
+        let outbound = self.node.outbound;
+        let firewall = firewall_remedy("udp", self.session);
+        if self.node.pong.is_none() {
+            let text = format!(
+                "packets from {who} arrive here, but it receives nothing from this computer, by multicast or unicast"
+            );
+            return findings.problem("firewall", text, &format!("on that computer, {firewall}"));
+        }
+        let paths = [
+            (inbound.multicast, "multicast", "from", "on this computer"),
+            (outbound.multicast, "multicast", "to", "on that computer"),
+            (inbound.unicast, "unicast", "from", "on this computer"),
+            (outbound.unicast, "unicast", "to", "on that computer"),
+        ];
+        for (_, transport, direction, end) in paths.iter().filter(|(works, ..)| !works) {
+            let text = format!("{transport} {direction} {who} does not arrive");
+            let firewall = format!("{end}, {firewall}");
+            if inbound.unicast && outbound.unicast {
+                self.missing_multicast(&text, &firewall, findings);
+            } else {
+                findings.problem(
+                    transport,
+                    text,
+                    &format!("{firewall}. If it has no firewall: {SWITCH_REMEDY}"),
+                );
+            }
+        }
+        if paths.iter().all(|(works, ..)| *works) {
+            findings.ok(
+                "others",
+                format!("{who} is reachable in both directions, by multicast and unicast"),
+            );
+        }
+    }
+
+    /// Reports that multicast fails in one direction, although unicast works in both.
+    fn missing_multicast(&self, text: &str, firewall: &str, findings: &mut Findings) {
+        let session = self.session;
+        let text = if offers_unicast(session) || self.is_responder {
+            format!("{text}, but unicast does, and makes up for it")
+        } else {
+            text.to_owned()
+        };
+        let expected = [
+            (
+                session.system.sockets.interface().lacks_multicast(),
+                "this interface carries no multicast",
+            ),
+            (
+                !is_neighbour(self.at.ip()) && session.config.ttl == 1,
+                "that computer is behind a router",
+            ),
+            (
+                is_unicast_only(session),
+                "the station sends only by unicast",
+            ),
+        ];
+        match expected.into_iter().find(|(applies, _)| *applies) {
+            Some((_, why)) => findings.note(
+                "multicast",
+                text,
+                &format!("nothing needs to change: {why}"),
+            ),
+            None => {
+                let network = if self.has_querier {
+                    FILTER_REMEDY
+                } else {
+                    SWITCH_REMEDY
+                };
+                let remedy = format!("{network}. If that does not help: {firewall}");
+                findings.problem("multicast", text, &remedy);
+            }
+        }
+    }
+
+    fn check_quality(&self, buffer: Duration, findings: &mut Findings) {
+        let who = &self.who;
+        let node = self.node;
+        let mut times: Vec<f64> = node
+            .round_trips
+            .values()
+            .map(|time| time.as_secs_f64() * 1e3)
+            .collect();
+        let steps = times.windows(2).map(|pair| (pair[1] - pair[0]).abs());
+        let jitter = steps.fold(0.0, |sum, step| sum + step) / (times.len().max(2) - 1) as f64;
+        times.sort_by(f64::total_cmp);
+        let [median, slow] =
+            [50, 90].map(|percent| times.get(times.len() * percent / 100).copied());
+        let (pings, replies) = node.pings_and_replies();
+        // Another `doctor` (which has no HTTP port) may exit during the test, so its missing replies are not loss.
+        let loss = (node.http_port != 0).then(|| loss_percent(pings, replies));
+        findings.nodes.push(json!({
+            "name": node.name, "addr": self.at.to_string(), "in": node.inbound, "out": node.outbound, "delivery": self.delivery,
+            "loss_percent": loss, "round_trip_ms": median, "jitter_ms": median.map(|_| jitter),
+            "version": node.pong.as_ref().map(|(pong, _)| &pong.version),
+        }));
+        let (Some(median), Some(slow)) = (median, slow) else {
+            return;
+        };
+        if let Some(loss) = loss {
+            let text = format!("round-trip loss to {who} is {loss:.0} %");
+            if loss > 2.0 * MAX_LOSS_PERCENT {
+                findings.problem("loss", text, WEAK_LINK_REMEDY);
+            } else {
+                findings.ok("loss", text);
+            }
+        }
+        let text = format!(
+            "round-trip delay to {who} is {}, with a jitter of {}",
+            of_ms(median),
+            of_ms(jitter)
+        );
+        let needed = Duration::from_secs_f64(slow / 1e3) * ROUND_TRIPS;
+        if needed > buffer {
+            findings.problem(
+                "delay",
+                text,
+                &format!(
+                    "send with --buffer {}ms; {WEAK_LINK_REMEDY}",
+                    needed.as_millis().next_multiple_of(100).min(5_000)
+                ),
+            );
+        } else {
+            findings.ok("delay", text);
+        }
+    }
+
+    fn check_version_and_clock(&self, findings: &mut Findings) {
+        let who = &self.who;
+        let here = self.session.system.clock;
+        let version = crate::base::version::VERSION;
+        let Some((pong, at)) = &self.node.pong else {
+            return;
+        };
+        if crate::base::version::release_of(&pong.version)
+            != crate::base::version::release_of(version)
+        {
+            findings.problem(
+                "version",
+                format!(
+                    "{who} runs version {} of lanradio, but this computer runs {version}",
+                    pong.version
+                ),
+                "update the older one",
+            );
+        }
+        let theirs = pong.wall_s.saturating_add(here.now().since(*at).as_secs());
+        let apart = Duration::from_secs(theirs.abs_diff(here.wall_seconds()));
+        if apart > MAX_CLOCK_OFFSET && here.is_set() {
+            let by = match apart.as_secs() / 86_400 {
+                0 | 1 => clock(apart),
+                days => format!("{days} days"),
+            };
+            findings.note(
+                "clock",
+                format!("the clock of {who} differs by {by}; this does not affect the music"),
+                "for correct times in logs and in the timetable, turn on network time (NTP) on both computers",
+            );
+        }
+    }
+}
+
+fn loss_percent(sent: usize, arrived: usize) -> f64 {
+    sent.saturating_sub(arrived) as f64 * 100.0 / sent.max(1) as f64
+}
+
+/// The commands that open the station's ports in each common firewall.
+fn firewall_remedy(protocol: &str, session: &Session) -> String {
+    let first = session.group.port();
+    let last = ports::last(session.group.port());
+    format!(
+        "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, then \
+         reload firewalld; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio on private networks, and mark this network as private"
+    )
+}

@@ -1,0 +1,64 @@
+//! The step that names the room.
+
+use super::dialogue::{Answers, Dialogue};
+use super::locks::{Lock, NAME};
+use super::machine::Machine;
+use crate::base::error::AppError;
+use lanradio_sys::host::{MAX_NAME_BYTES, node_name};
+
+/// Names the box's speaker in the site.
+///
+/// # Errors
+/// If a flag asks for a name that a lock forbids, or the service refuses it.
+pub(super) fn choose(
+    answers: &Answers,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<(), AppError> {
+    let wanted = answers.name.as_deref();
+    match NAME.lock(machine)? {
+        None => {}
+        // The room gets its old name back first, so that the timetable's rules follow it to a new one.
+        Some(Lock::Setting(name)) if NAME.offer_to_unlock(&name, machine, user)? => {
+            rename(&node_name(&name), machine, user)?;
+        }
+        Some(lock) => return NAME.leave_locked(&lock, wanted, machine, user),
+    }
+    if let Some(name) = wanted {
+        return rename(name, machine, user);
+    }
+    if !user.is_attended() {
+        return Ok(());
+    }
+    let present = machine.room()?.name;
+    let name = ask(&present, user)?;
+    // Storing the host name as a chosen one would make a single room of all boxes that are called `raspberrypi`.
+    if name == present {
+        return Ok(());
+    }
+    rename(&name, machine, user)
+}
+
+fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
+    loop {
+        let name = user.ask_value("The room's name", present)?;
+        if node_name(&name) == name {
+            return Ok(name);
+        }
+        user.say(&format!(
+            "Use a name of at most {MAX_NAME_BYTES} bytes, without control characters."
+        ));
+    }
+}
+
+fn rename(name: &str, machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(), AppError> {
+    if !machine.rename(name)? {
+        user.say("No disk has confirmed the name yet. If it is lost at a restart, run `sudo lanradio doctor`.");
+    }
+    if machine.room()?.speakers > 1 {
+        user.say(&format!(
+            "Another speaker is called {name} too. Speakers with the same name form one room."
+        ));
+    }
+    Ok(())
+}

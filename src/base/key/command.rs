@@ -1,0 +1,157 @@
+//! The `key` command: creates, shows, enters and changes the passphrase.
+
+use std::path::{Path, PathBuf};
+
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::base::key::key_file::{self, Phrases};
+use crate::base::key::passphrase::cached;
+use crate::base::key::user_copy;
+use lanradio_sys::system::files::settings_folders;
+use lanradio_sys::system::users::SudoUser;
+use lanradio_wire::keys::Password;
+
+/// An action of the `key` command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Print the passphrase, creating one if there is none.
+    Show,
+    /// Prompt for a passphrase, and store it in place of all others.
+    Enter,
+    /// Print the second passphrase, creating one if there is none.
+    Next,
+    /// Prompt for the second passphrase.
+    EnterNext,
+    /// Swap the two passphrases.
+    Switch,
+    /// Remove the second passphrase.
+    Retire,
+    /// Print a password that is derived from the first passphrase.
+    Password(Password),
+}
+
+/// Runs `action` on the key file at `path`, or on the default key file. Returns the text to print.
+///
+/// # Errors
+/// If the file cannot be read or written, or lacks the passphrase that the action needs.
+pub fn run(
+    action: Action,
+    path: Option<PathBuf>,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    // `enter` uses a per-user key file if the system's is unreadable.
+    let found = || {
+        key_file::find().filter(|found| action != Action::Enter || key_file::read(found).is_ok())
+    };
+    let path = path.or_else(found).map_or_else(key_file::of_user, Ok)?;
+    let is_new = action == Action::Enter || action == Action::Show && !path.exists();
+    let before = (!is_new).then(|| key_file::read(&path)).transpose()?;
+    let (first, second) = before
+        .map(|before| (before.first, before.second))
+        .unwrap_or_default();
+
+    let (first, second, next_step) = match (action, second) {
+        (Action::Show, _) if !is_new => return Ok(first + "\n"),
+        (Action::Next, Some(second)) => return Ok(second + "\n"),
+        (Action::Password(of), second) => {
+            if matches!(of, Password::Api | Password::Mpd) {
+                console.note("this password is sent unencrypted, and anyone who intercepts it can control the music");
+            }
+            return Ok(cached(&Phrases { first, second })?.first.password(of) + "\n");
+        }
+        (Action::Switch | Action::Retire, None) => {
+            return Err(AppError::Refused(
+                "this computer has no second passphrase; create one with `lanradio key next`"
+                    .into(),
+            ));
+        }
+        (Action::Show, _) => (
+            key_file::draw()?,
+            None,
+            "Enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
+        ),
+        (Action::Enter, _) => (
+            prompt(console)?,
+            None,
+            "If lanradio is already running here without a passphrase, restart it",
+        ),
+        (Action::Next, None) => (
+            first,
+            Some(key_file::draw()?),
+            "Enter it on the other computers with `lanradio key enter-next`",
+        ),
+        (Action::EnterNext, _) => (
+            first,
+            Some(prompt(console)?),
+            "When all computers have it, run `lanradio key switch` on each",
+        ),
+        (Action::Switch, Some(second)) => (
+            second,
+            Some(first),
+            "When all computers use the passphrase below, run `lanradio key retire` on each",
+        ),
+        (Action::Retire, Some(_)) => (
+            first,
+            None,
+            "The retired passphrase and its passwords are no longer accepted",
+        ),
+    };
+    let phrases = Phrases { first, second };
+    store(&path, &phrases, console)?;
+    cached(&phrases)?;
+    console.note(&format!(
+        "the passphrase is stored in {}. {next_step}",
+        path.display()
+    ));
+    Ok(match action {
+        Action::Show | Action::Next => phrases.second.unwrap_or(phrases.first) + "\n",
+        Action::Switch => phrases.first + "\n",
+        _ => String::new(),
+    })
+}
+
+/// Writes the key file. A change of the system's file also reaches the copy of the user behind sudo, but not the other way round.
+fn store(path: &Path, phrases: &Phrases, console: &mut dyn Console) -> Result<(), AppError> {
+    let [system, own] = settings_folders().map(|folder| Some(folder?.join(key_file::NAME)));
+    let Some(system) = system.filter(|system| system.is_file()) else {
+        return Ok(key_file::write(path, phrases)?);
+    };
+    let before = key_file::read(&system).ok();
+    key_file::write(path, phrases)?;
+    if path == system {
+        update_copy(before.as_ref(), phrases, console);
+    } else if before.is_none() && own.as_deref() == Some(path) {
+        console.warn(&format!(
+            "this changes only your own passphrase; the system's in {} changes only with sudo, and needs the same words",
+            system.display()
+        ));
+    }
+    Ok(())
+}
+
+/// Updates the key file of the user behind sudo, if it is a copy of what the system had `before`.
+fn update_copy(before: Option<&Phrases>, phrases: &Phrases, console: &mut dyn Console) {
+    let Some(user) = SudoUser::find() else {
+        return;
+    };
+    let why = match user_copy::read(&user) {
+        Ok(Some(copy)) if Some(&copy) == before => match user_copy::write(&user, phrases) {
+            Ok(()) => return,
+            Err(error) => error.to_string(),
+        },
+        Ok(Some(copy)) if copy != *phrases => "it holds another passphrase".into(),
+        _ => return,
+    };
+    console.warn(&format!(
+        "{} is unchanged: {why}; to change it, run `lanradio key enter` without sudo",
+        user_copy::path(&user).display()
+    ));
+}
+
+fn prompt(console: &mut dyn Console) -> Result<String, AppError> {
+    let phrase = key_file::ask(true)?;
+    if !key_file::is_drawn(&phrase) {
+        console.warn("this is not a six-word passphrase from `lanradio key`; check for typing errors. A passphrase of your own works, but may be easier to guess");
+    }
+    Ok(phrase)
+}

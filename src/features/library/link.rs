@@ -1,0 +1,332 @@
+//! A node's link to the library's thread. It reports the site's nodes and the cached songs, and serves copies of those songs.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, bounded, never};
+
+use super::offer::LibraryOptions;
+use super::service::memory::Needs;
+use super::service::replica::Beacon;
+use super::service::{self, Config, Input, Keeper, Network, SiteLibrary};
+use crate::base::error::AppError;
+use crate::base::storage::{SharedFolder, StorageError};
+use crate::features::resident::holdings::Holdings;
+use crate::network::http_client::Home;
+use crate::network::session::Session;
+use lanradio_catalog::SongId;
+use lanradio_core::site::{Neighbour, Saved, Site};
+use lanradio_sys::shares::{self, Hang};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, at_port};
+
+/// How often the cached songs are checked while a library volume is offline. This needs no deadline, because the node ticks as often.
+const COPIES_EVERY: Duration = Duration::from_secs(1);
+/// Processes that start within this time count as equally old.
+const SAME_AGE: Duration = Duration::from_secs(5);
+/// How long a resident that exits waits for its library to be written.
+const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
+
+/// What the link reports.
+pub(crate) enum Output {
+    Warning(String),
+    /// The resident's disk has failed.
+    Trouble(StorageError),
+    /// [`LibraryLink::digest`] has changed.
+    Digest,
+}
+
+/// The node's side of the library.
+pub(crate) struct LibraryLink {
+    library: SiteLibrary,
+    /// False if the command holds no library, or uses that of another node.
+    is_own: bool,
+    /// The library's worker, until its thread is started on first use.
+    keeper: Option<Keeper>,
+    /// `None` unless the node is resident.
+    folder: Option<SharedFolder>,
+    from_keeper: Receiver<service::Output>,
+    /// The site's revision and this node's address, as last sent to the library.
+    sent_site: Option<(u64, Home)>,
+    beacons: Vec<Beacon>,
+    /// The saved playlists and the residents, as last sent to the library.
+    needs: (Arc<Saved>, Needs),
+    /// The digest in this node's beacon.
+    announced: u64,
+    /// The locations of the songs in memory, and the state of the song cache, as last sent to the library.
+    copies: (BTreeSet<u64>, Option<(usize, u64)>),
+    /// When the cached songs are next checked.
+    copies_at: Instant,
+    /// The file operations that were hanging at the last check.
+    hanging: Vec<Hang>,
+    outputs: VecDeque<Output>,
+}
+
+impl LibraryLink {
+    /// Creates the library, and starts its thread if the command offers anything.
+    ///
+    /// # Errors
+    /// If a thread cannot be spawned.
+    pub(crate) fn start(
+        session: &Session,
+        options: &LibraryOptions,
+        folder: Option<SharedFolder>,
+    ) -> Result<LibraryLink, AppError> {
+        let offer = match options {
+            LibraryOptions::None => return Ok(LibraryLink::to(SiteLibrary::default())),
+            LibraryOptions::Shared(library) => return Ok(LibraryLink::to(library.clone())),
+            LibraryOptions::Own(offer) => offer,
+        };
+        let (library, keeper, from_keeper) = SiteLibrary::new(Config {
+            process: session.node,
+            name: session.name.clone(),
+            roots: offer.roots(),
+            folder: folder.clone(),
+            upload_quota_bytes: offer.upload_quota_bytes,
+            hardware_addresses: session.hardware_addresses(),
+            passphrase: session.target.passphrase.clone(),
+            home: session.home(),
+            waker: session.system.waiter.waker(),
+        });
+        keeper.load()?;
+        let mut link = LibraryLink::to(library);
+        if link.library.is_needed() {
+            keeper.start()?;
+        } else {
+            link.keeper = Some(keeper);
+        }
+        link.is_own = true;
+        link.folder = folder;
+        link.from_keeper = from_keeper;
+        Ok(link)
+    }
+
+    /// A link to a library that this node does not keep itself.
+    pub(crate) fn to(library: SiteLibrary) -> LibraryLink {
+        LibraryLink {
+            library,
+            is_own: false,
+            keeper: None,
+            folder: None,
+            from_keeper: never(),
+            sent_site: None,
+            beacons: Vec::new(),
+            needs: Default::default(),
+            announced: 0,
+            copies: Default::default(),
+            copies_at: Instant::default(),
+            hanging: Vec::new(),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    pub(crate) fn handle(&self) -> &SiteLibrary {
+        &self.library
+    }
+
+    /// The digest for this node's beacon.
+    pub(crate) fn digest(&self) -> u64 {
+        self.announced
+    }
+
+    /// Tells the library that another process has exited cleanly.
+    pub(crate) fn handle_goodbye(&mut self, process: NodeId) {
+        if self.is_running() {
+            self.library.send(Input::Goodbye(process));
+        }
+    }
+
+    /// Exchanges updates with the library's thread. If nothing has changed, this only compares a few numbers.
+    pub(crate) fn handle_timeout(
+        &mut self,
+        site: &Site,
+        home: Home,
+        copies: &Holdings<'_>,
+        now: Instant,
+    ) {
+        if !self.is_own {
+            return;
+        }
+        self.describe_site(site, home, now);
+        let needed = self.keeper.take_if(|_| self.library.is_needed());
+        if let Some(Err(error)) = needed.map(Keeper::start) {
+            let text = format!("this computer has no library: {error}");
+            self.outputs.push_back(Output::Warning(text));
+        }
+        while let Ok(output) = self.from_keeper.try_recv() {
+            match output {
+                service::Output::Warning(text) => self.outputs.push_back(Output::Warning(text)),
+                service::Output::Trouble(error) => self.outputs.push_back(Output::Trouble(error)),
+                service::Output::Copy(location, answer) => {
+                    if let Some(copy) = copies.open(location, self.folder.clone()) {
+                        // The requester may have gone.
+                        let _ = answer.try_send(copy);
+                    }
+                }
+            }
+        }
+        if self.is_running() {
+            self.describe_copies(copies, now);
+            let digest = self.library.digest();
+            if std::mem::replace(&mut self.announced, digest) != digest {
+                self.outputs.push_back(Output::Digest);
+            }
+        }
+    }
+
+    /// The names of this process's folders and shares that do not respond. Call it once a second.
+    ///
+    /// Whenever a share begins or ceases to hang, the scanners check their folders, so that all of its songs go or return at once.
+    pub(crate) fn check_shares(&mut self, now: Instant) -> BTreeSet<String> {
+        let hanging = if self.is_own {
+            shares::hanging()
+        } else {
+            Vec::new()
+        };
+        if hanging != self.hanging && self.is_running() {
+            self.library.send(Input::Rescan {
+                forgets: false,
+                spreads: false,
+            });
+        }
+        self.hanging = hanging;
+        let shares = self.hanging.iter().map(name_of);
+        shares.chain(self.library.hanging_folders(now)).collect()
+    }
+
+    /// Lets a resident write its last changes.
+    pub(crate) fn finish_writes(&mut self) {
+        let (exit, done) = bounded(0);
+        let is_exiting = self.is_running() && self.library.send(Input::Exit(exit));
+        if is_exiting && self.folder.is_some() {
+            // The thread signals completion by dropping its end of the channel.
+            let _ = done.recv_timeout(LAST_WRITE_WITHIN);
+        }
+    }
+
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    fn is_running(&self) -> bool {
+        self.is_own && self.keeper.is_none()
+    }
+
+    /// Sends this node's name, the site's members and their library digests to the library, if they have changed.
+    fn describe_site(&mut self, site: &Site, home: Home, now: Instant) {
+        let state = (site.revision(), home);
+        if self.sent_site.replace(state) == Some(state) {
+            return;
+        }
+        let members = site.neighbours().map(|node| node.addr.ip()).collect();
+        let name = site.presence().name.clone();
+        let is_renamed = name != self.library.computer();
+        let seniors = site.neighbours().filter(|node| is_senior(node, site, now));
+        self.library.set_network(Network {
+            name,
+            home,
+            members,
+            seniors: seniors.map(api_address).collect(),
+        });
+        self.describe_needs(site);
+        if is_renamed && self.is_running() {
+            self.library.send(Input::Renamed);
+        }
+        let holders = site
+            .neighbours()
+            .filter(|node| node.presence.library != 0 && node.presence.http_port != 0);
+        let beacons = holders.map(|node| Beacon {
+            process: node.process,
+            addr: api_address(node),
+            digest: node.presence.library,
+        });
+        let beacons: Vec<Beacon> = beacons.collect();
+        if beacons != self.beacons {
+            if self.library.send(Input::Beacons(beacons.clone())) {
+                self.beacons = beacons;
+            } else {
+                self.sent_site = None;
+            }
+        }
+    }
+
+    /// Tells the library which songs the saved playlists have, and which nodes may remember those that have moved.
+    fn describe_needs(&mut self, site: &Site) {
+        let saved = site.saved();
+        let (known, sent) = &self.needs;
+        let wanted = if Arc::ptr_eq(&saved, known) {
+            Arc::clone(&sent.wanted)
+        } else {
+            let songs = saved.playlists.iter().flat_map(|playlist| &playlist.songs);
+            Arc::new(songs.copied().map(SongId).collect())
+        };
+        let residents = site.neighbours().filter(|node| {
+            let remembers = node.presence.is_resident || node.presence.library != 0;
+            !wanted.is_empty() && remembers && node.presence.http_port != 0
+        });
+        let needs = Needs {
+            residents: residents.map(api_address).collect(),
+            wanted,
+        };
+        if needs == *sent || self.library.send(Input::Needs(needs.clone())) {
+            self.needs = (saved, needs);
+        } else {
+            self.sent_site = None;
+        }
+    }
+
+    /// Tells the library which songs this node has cached, as long as some volume is offline.
+    fn describe_copies(&mut self, copies: &Holdings<'_>, now: Instant) {
+        if now < self.copies_at {
+            return;
+        }
+        self.copies_at = now + COPIES_EVERY;
+        let snapshot = self.library.snapshot();
+        if snapshot
+            .volumes
+            .values()
+            .all(|(listing, _)| listing.is_offered())
+        {
+            return;
+        }
+        let state = (copies.in_memory(), copies.disk_state());
+        if state != self.copies {
+            let all = copies.on_disk().into_iter().chain(state.0.clone());
+            if self.library.send(Input::Copies(all.collect())) {
+                self.copies = state;
+            }
+        }
+    }
+}
+
+/// The name of a share that hangs, without its path. A root has no name, and is known by its top folder.
+fn name_of(hang: &Hang) -> String {
+    let top_folder = || hang.path.strip_prefix(&hang.share).ok()?.iter().next();
+    let name = hang.share.file_name().or_else(top_folder);
+    name.unwrap_or_default().to_string_lossy().into()
+}
+
+fn api_address(node: &Neighbour) -> SocketAddr {
+    at_port(node.addr, node.presence.http_port)
+}
+
+/// Whether a node has run for longer than this one. Of two equally old nodes, both agree on one.
+fn is_senior(node: &Neighbour, site: &Site, now: Instant) -> bool {
+    let (own, other) = (now.since(site.started()), node.age(now));
+    if own.abs_diff(other) > SAME_AGE {
+        other > own
+    } else {
+        node.process < site.process()
+    }
+}
+
+impl Drop for LibraryLink {
+    /// Ends the library's threads, even if the command has failed.
+    fn drop(&mut self) {
+        if self.is_running() {
+            self.library.send(Input::Exit(bounded(0).0));
+        }
+    }
+}

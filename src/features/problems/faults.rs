@@ -1,0 +1,202 @@
+//! The problems that the nodes' faults stand for, in words.
+
+use crate::reporting::monitor::problem::{Code, Condition, list};
+use lanradio_core::site::{Reported, Room, View};
+use lanradio_wire::site::{AT_THE_DEVICE, Cause, Presence};
+
+/// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
+pub(super) fn add_conditions<'a>(
+    faults: impl Iterator<Item = Reported<'a>>,
+    view: &View,
+    conditions: &mut Vec<Condition>,
+) {
+    let is_hearsay =
+        |one: &Reported<'_>| matches!(one.fault.cause, Cause::ListenerLost | Cause::ListenerSilent);
+    let (hearsay, own): (Vec<_>, Vec<_>) = faults.partition(is_hearsay);
+    let harmful = own.iter().filter(|one| !is_common_buffer(one, &own, view));
+    conditions.extend(harmful.filter_map(|one| condition(*one, view)));
+    for reported in hearsay {
+        let name = &reported.fault.subject;
+        let mut members = view.rooms.iter().flat_map(|room| &room.members);
+        // A speaker of this release is listed as offline or reports its own faults, and that is more recent than the leader's list.
+        let speaks_for_itself = members.any(|member| {
+            member.name == *name && (!member.is_online() || member.version.is_some())
+        });
+        if !speaks_for_itself {
+            conditions.extend(condition(reported, view));
+        }
+    }
+}
+
+/// Whether this is a buffer of its own that all speakers of the station have, so that none is behind another.
+fn is_common_buffer(one: &Reported<'_>, all: &[Reported<'_>], view: &View) -> bool {
+    let station = one.node.station.as_deref().unwrap_or_default();
+    let speakers = view.rooms_on(station).flat_map(|room| &room.members);
+    let alike = all.iter().filter(|other| {
+        other.fault.cause == Cause::OwnBuffer
+            && other.fault.subject == one.fault.subject
+            && other.node.station == one.node.station
+    });
+    one.fault.cause == Cause::OwnBuffer
+        && alike.count() >= speakers.filter(|speaker| speaker.is_online()).count()
+}
+
+/// `None` for a fault that the timetable words, because that needs its rules.
+fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
+    let Reported { node, fault, .. } = reported;
+    let name = &node.name;
+    let subject = &fault.subject;
+    let of_room = |code, text: String, remedy: &str| {
+        let speaker = node.speaker.map(|speaker| speaker.id.to_string());
+        Condition::new(code, text, remedy)
+            .in_room(name)
+            .about(speaker.unwrap_or_default())
+    };
+    let of_computer =
+        |code, text: String, remedy| Condition::new(code, text, remedy).on_computer(name);
+    let of_disk = |code, state, remedy| {
+        let text =
+            format!("the disk of {name} {state}, so a restart loses its latest settings and songs");
+        of_computer(code, text, remedy)
+    };
+    let condition = match fault.cause {
+        Cause::NoDevice => of_room(
+            Code::NoDevice,
+            format!("{name} has no loudspeaker"),
+            "plug it in, or choose another",
+        ),
+        Cause::AmplifierFails => of_room(
+            Code::AmplifierFailing,
+            format!("{name} cannot switch its amplifier {subject}"),
+            "switch it by hand, and see the log of that computer for the reason",
+        ),
+        Cause::NoSignal => of_room(
+            Code::NoSignal,
+            format!("{name} is silent, because the music does not reach it"),
+            "check its network and its firewall, or run lanradio doctor there",
+        ),
+        Cause::SinkMuted => of_room(
+            Code::OutputMuted,
+            format!("{name} is silent, because its computer's sound is muted"),
+            "turn it up in the sound settings of that computer",
+        ),
+        Cause::StreamMuted => of_room(
+            Code::OutputMuted,
+            format!("{name} is silent, because lanradio is muted in its computer's mixer"),
+            "turn lanradio up among the applications in the sound settings of that computer",
+        ),
+        Cause::SlowDevice => of_room(
+            Code::OutOfStep,
+            format!("{name} plays late, because its loudspeaker's latency does not fit into the buffer"),
+            &format!("use --buffer {subject} where the music is sent, or a loudspeaker with less latency"),
+        ),
+        Cause::OwnBuffer => of_room(
+            Code::OutOfStep,
+            format!("{name} plays after the other rooms, because it has a --buffer of its own"),
+            &format!("remove that setting; if the room needs it, use --buffer {subject} where the music is sent instead"),
+        ),
+        Cause::Dropouts if subject == AT_THE_DEVICE => of_room(
+            Code::Dropouts,
+            format!("{name} has gaps in its sound, although all of the music reaches it"),
+            "check its sound device, and that its computer is not overloaded",
+        ),
+        Cause::Dropouts => of_room(
+            Code::Dropouts,
+            format!("{name} has gaps in its sound"),
+            "use a cable or move it closer to the Wi-Fi, and check that its computer is not overloaded",
+        ),
+        Cause::RadioUnreachable => of_station(
+            Code::RadioUnreachable,
+            &format!("the radio {subject} does not answer"),
+            "check the internet connection and the radio's address, or play something else",
+            node,
+            view,
+        ),
+        Cause::StationWaiting => of_station(
+            Code::StationWaiting,
+            "the music keeps stalling",
+            "check that the computer with the songs is not too slow or too busy, and that its disk or share responds",
+            node,
+            view,
+        ),
+        Cause::SongsUnavailable => of_station(
+            Code::SongsUnavailable,
+            "songs of the queue cannot be played",
+            "check that the computer and the disk that have them are on, or remove them from the queue",
+            node,
+            view,
+        ),
+        Cause::NoQuorum => {
+            let text = format!("{name} is silent, because it reaches too few nodes for the station's quorum");
+            let remedy = "reconnect or start the other nodes; each running send or listen counts towards --quorum";
+            let condition = match node.speaker {
+                Some(_) => of_room(Code::NoQuorum, text, remedy),
+                None => of_computer(Code::NoQuorum, text, remedy),
+            };
+            condition.on_station(node.station.as_deref().unwrap_or_default())
+        }
+        Cause::QuorumTooLow => of_station(
+            Code::QuorumTooLow,
+            "both sides of a split network could play, because the quorum is not more than half of the nodes",
+            &format!("run lanradio stop, and send again with --quorum {subject}; each running send or listen counts as a node"),
+            node,
+            view,
+        ),
+        Cause::MusicCannotStart | Cause::BellRangEarly => return None,
+        Cause::DiskFull => of_disk(Code::DiskFull, "is full", "free some space on it"),
+        Cause::DiskReadOnly => of_disk(
+            Code::DiskReadOnly,
+            "is read-only",
+            "restart that computer, and replace its SD card if this happens again",
+        ),
+        Cause::DiskFailing => of_disk(Code::DiskFailing, "is failing", "check or replace it"),
+        Cause::CannotStore => of_computer(
+            Code::DiskReadOnly,
+            format!(
+                "{name} cannot store its settings on its disk, so a restart loses the latest ones"
+            ),
+            "see the log of that computer for the reason",
+        ),
+        Cause::FolderHangs => of_computer(
+            Code::FolderUnavailable,
+            format!("the folder {subject} of {name} does not respond"),
+            "check its disk, or the server of its share",
+        ),
+        Cause::EditOverruled => of_computer(
+            Code::EditOverruled,
+            format!("a change of {subject} at {name} was overruled by one that was made elsewhere"),
+            "check that setting, and change it again if necessary",
+        ),
+        Cause::ListenerLost => Condition::new(
+            Code::RoomOffline,
+            format!("{subject} is offline"),
+            "check its power and its network; if it is gone for good, dismiss it on the web page or with lanradio dismiss",
+        )
+        .in_room(subject),
+        Cause::ListenerSilent => Condition::new(
+            Code::NoSignal,
+            format!("{subject} is silent"),
+            "check its loudspeaker and its network, or run lanradio doctor there",
+        )
+        .in_room(subject),
+        Cause::Unknown => of_computer(
+            Code::Other,
+            format!("{name} has a problem that only its newer lanradio can name"),
+            "open the web page of that computer, or update this one",
+        ),
+    };
+    Some(condition.lasting(reported.duration))
+}
+
+/// A condition of the station of `node`. Its text names the rooms that suffer from it.
+fn of_station(code: Code, what: &str, remedy: &str, node: &Presence, view: &View) -> Condition {
+    let station = node.station.as_deref().unwrap_or_default();
+    let text = match list(view.rooms_on(station).map(Room::name)) {
+        Some(rooms) => format!("in {rooms}, {what}"),
+        None => what.into(),
+    };
+    Condition::new(code, text, remedy)
+        .on_station(station)
+        .on_computer(&node.name)
+        .about(station.to_lowercase())
+}

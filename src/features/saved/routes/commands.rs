@@ -1,0 +1,228 @@
+//! The commands that change the saved playlists and radios.
+
+use serde::{Deserialize, Serialize};
+
+use super::songs::{PlaylistSongs, chosen_songs};
+use crate::api::command::{Command, Context, Group, Ignored, commands};
+use crate::api::error::invalid;
+use crate::api::http::response::HttpResult;
+use crate::features::library::playlists::Playlist;
+use crate::features::library::service::SiteLibrary;
+use crate::features::saved::documents::{Edited, SongsAdded};
+use crate::features::site::request::{EditSite, GetSaved};
+use crate::features::site::routes::apply;
+use crate::sources::radio::Reach;
+use lanradio_core::site::{Edit, SavedEdit};
+
+/// A body may list many songs. All stations share the playlists and radios, so a station does not narrow a command.
+const SAVED: Group = Group {
+    max_bytes: None,
+    ignored: &[Ignored::Any("station"), Ignored::If("queue", false)],
+    ..Group::ORDINARY
+};
+
+commands! {
+    SAVED;
+    "/api/v1/playlists/save" => SavePlaylist,
+    "/api/v1/playlists/add" => AddToPlaylist,
+    "/api/v1/playlists/remove" => RemoveFromPlaylist,
+    "/api/v1/playlists/move" => MoveInPlaylist,
+    "/api/v1/playlists/rename" => RenamePlaylist,
+    "/api/v1/playlists/delete" => DeletePlaylist,
+    "/api/v1/radios/save" => SaveRadio,
+    "/api/v1/radios/delete" => DeleteRadio,
+}
+
+/// Create or replace a playlist.
+///
+/// Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find` and `queue`.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(transparent)]
+pub(crate) struct SavePlaylist(pub(crate) PlaylistSongs);
+
+impl Command for SavePlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        // This always makes a saved playlist, which then takes over the name of a file.
+        store(&cx, self.0, SavedEdit::SavePlaylist).await
+    }
+}
+
+/// Append to a playlist, or create it.
+///
+/// Give exactly one of `songs`, `album`, `artist`, `genre`, `year`, `folder`, `find` and `queue`.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(transparent)]
+pub(crate) struct AddToPlaylist(pub(crate) PlaylistSongs);
+
+impl Command for AddToPlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        check_editable(&cx, &self.0.name).await?;
+        store(&cx, self.0, SavedEdit::AddToPlaylist).await
+    }
+}
+
+/// Remove a song from a playlist.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct RemoveFromPlaylist {
+    /// The playlist's name.
+    pub(crate) name: String,
+    /// A song's position in the playlist, counted from 0.
+    pub(crate) position: usize,
+}
+
+impl Command for RemoveFromPlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        check_editable(&cx, &self.name).await?;
+        edit(&cx, SavedEdit::RemoveFromPlaylist(self.name, self.position)).await
+    }
+}
+
+/// Move a song in a playlist.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct MoveInPlaylist {
+    /// The playlist's name.
+    pub(crate) name: String,
+    /// A song's position in the playlist, counted from 0.
+    pub(crate) position: usize,
+    /// Its new position.
+    pub(crate) to: usize,
+}
+
+impl Command for MoveInPlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        let MoveInPlaylist { name, position, to } = self;
+        check_editable(&cx, &name).await?;
+        edit(&cx, SavedEdit::MoveInPlaylist(name, position, to)).await
+    }
+}
+
+/// Rename a playlist.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct RenamePlaylist {
+    /// The playlist's name.
+    pub(crate) name: String,
+    /// Its new name.
+    pub(crate) new_name: String,
+}
+
+impl Command for RenamePlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        check_editable(&cx, &self.name).await?;
+        edit(&cx, SavedEdit::RenamePlaylist(self.name, self.new_name)).await
+    }
+}
+
+/// Delete a playlist.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct DeletePlaylist {
+    /// The playlist's name.
+    pub(crate) name: String,
+}
+
+impl Command for DeletePlaylist {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        check_editable(&cx, &self.name).await?;
+        edit(&cx, SavedEdit::DeletePlaylist(self.name)).await
+    }
+}
+
+/// Save a radio.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SaveRadio {
+    /// The radio's name.
+    pub(crate) name: String,
+    /// Its address on the internet.
+    pub(crate) address: String,
+}
+
+impl Command for SaveRadio {
+    type Request = EditSite;
+    type Response = Edited;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        // A private address is saved too, because some node may be allowed to play it.
+        let checked = Reach::default().check(self.address.trim());
+        checked.map_err(|error| invalid(error.to_string()))?;
+        edit(&cx, SavedEdit::SaveRadio(self.name, self.address)).await
+    }
+}
+
+/// Delete a radio.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct DeleteRadio {
+    /// The radio's name.
+    pub(crate) name: String,
+}
+
+impl Command for DeleteRadio {
+    type Request = EditSite;
+    type Response = Edited;
+    const IGNORED: &[Ignored] = &[Ignored::Any("address")];
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        edit(&cx, SavedEdit::DeleteRadio(self.name)).await
+    }
+}
+
+/// Refuses the name of a playlist file.
+async fn check_editable(cx: &Context<EditSite>, name: &str) -> HttpResult<()> {
+    let catalog = cx.extension::<SiteLibrary>()?.catalog();
+    if catalog.playlist(name).is_some() {
+        let saved = cx.client.call(GetSaved).await?;
+        Playlist::check_editable(name, &catalog, &saved)?;
+    }
+    Ok(())
+}
+
+/// Puts the chosen songs into their playlist, with the edit that `to_edit` makes of its name and their ids.
+async fn store(
+    cx: &Context<EditSite>,
+    given: PlaylistSongs,
+    to_edit: fn(String, Vec<u64>) -> SavedEdit,
+) -> HttpResult<Edited> {
+    let library = cx.extension::<SiteLibrary>()?;
+    let name = given.name.clone();
+    let (songs, skipped) = chosen_songs(&cx.client, library, given).await?;
+    let ids = songs.iter().map(|id| id.0).collect();
+    let mut edited = edit(cx, to_edit(name, ids)).await?;
+    let catalog = library.catalog();
+    let first = songs.first().and_then(|id| catalog.song(*id));
+    edited.songs = Some(SongsAdded {
+        added: songs.len(),
+        artist: first.map(|song| song.artist().into()),
+        skipped,
+        title: first.map(|song| song.title().into()),
+    });
+    Ok(edited)
+}
+
+async fn edit(cx: &Context<EditSite>, edit: SavedEdit) -> HttpResult<Edited> {
+    let done = apply(cx, Edit::Saved(edit)).await?;
+    Ok(Edited { done, songs: None })
+}

@@ -1,0 +1,141 @@
+//! The rules of access that depend on the site or on a request's contents. Each request's type names the permission that it needs.
+
+use std::net::IpAddr;
+
+use super::request::{ForwardCall, ForwardCommand, SiteCall};
+use crate::api::access::Role;
+use crate::api::calls::AnyCall;
+use crate::api::error::RequestError;
+use crate::api::request::Call;
+use crate::api::role::Me;
+use crate::features::library::request::{
+    Choice, Enqueue, PickCall, WITHDRAW_PATH, When, WithdrawalCall,
+};
+use crate::features::library::service::SiteLibrary;
+use lanradio_core::site::{Edit, SavedEdit, Site};
+
+/// Whether a node runs on this computer. Without a passphrase, such a computer may control all stations, and passes on the commands of its
+/// clients.
+pub(crate) fn runs_node(computer: IpAddr, site: &Site) -> bool {
+    site.neighbours().any(|node| node.addr.ip() == computer)
+}
+
+/// What a client with this role may do.
+pub(crate) fn rights(role: Role, site: &Site) -> Me {
+    let guests = site.guests();
+    Me {
+        role,
+        may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
+        wish_limit: guests.wish_limit,
+    }
+}
+
+/// Refuses a request that names an internet address. With a passphrase, ffmpeg may be given that address, and follows its links unchecked.
+pub(crate) fn refuse_addresses(call: &mut AnyCall) -> Result<(), RequestError> {
+    if names_address(call) {
+        Err(RequestError::Forbidden(
+            "only clients with the password can give addresses; lanradio qr shows it",
+        ))
+    } else {
+        Ok(())
+    }
+}
+
+/// Turns a choice of music into a wish, and limits a withdrawal to own wishes, if the client at `from` is a guest.
+///
+/// # Errors
+/// If a guest asks for more than a song, or for a new station.
+pub(crate) fn restrict_guest(
+    call: &mut AnyCall,
+    from: IpAddr,
+    role: impl Fn() -> Role,
+    library: &SiteLibrary,
+    site: &Site,
+) -> Result<(), RequestError> {
+    if let Some(PickCall::Enqueue(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        make_wish(&mut call.request, from, library, site)?;
+    }
+    if let Some(ForwardCall::EnqueueAt(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        make_wish(&mut call.request.enqueue, from, library, site)?;
+        if site.view().station(&call.request.station).is_none() {
+            return Err(RequestError::Forbidden(
+                "guests cannot start a new station; choose one that exists",
+            ));
+        }
+    }
+    if let Some(PickCall::Withdraw(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        call.request.guest = Some(tag_of(from));
+    }
+    if let Some(WithdrawalCall::WithdrawAt(call)) = call.as_mut_of()
+        && role() == Role::Guest
+    {
+        call.request.withdraw.guest = Some(tag_of(from));
+    }
+    Ok(())
+}
+
+/// A withdrawal is the only command that is forwarded for a guest. Convert it after [`restrict_guest`], which adds the guest's tag.
+impl From<WithdrawalCall> for ForwardCall {
+    fn from(WithdrawalCall::WithdrawAt(Call { request, reply }): WithdrawalCall) -> ForwardCall {
+        let request = ForwardCommand {
+            station: request.station,
+            path: WITHDRAW_PATH.into(),
+            body: request.withdraw.to_json().to_string().into_bytes(),
+        };
+        ForwardCall::ForwardCommand(Call { request, reply })
+    }
+}
+
+/// The tag by which a guest's wishes are recognised: a hash of the guest's address.
+fn tag_of(guest: IpAddr) -> u32 {
+    let hash = blake3::hash(guest.to_string().as_bytes());
+    u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+/// Restricts a guest's request to a single song, and tags it.
+fn make_wish(
+    enqueue: &mut Enqueue,
+    guest: IpAddr,
+    library: &SiteLibrary,
+    site: &Site,
+) -> Result<(), RequestError> {
+    const ONE_SONG: RequestError = RequestError::Forbidden(
+        "guests can wish for one song at a time; choose a song from the library",
+    );
+    match &enqueue.choice {
+        Choice::Songs(songs) if songs.len() == 1 => {}
+        Choice::Find(_) => {
+            let mut songs = enqueue.choice.songs(&library.catalog(), &site.saved())?;
+            songs.truncate(1);
+            enqueue.choice = Choice::Songs(songs);
+        }
+        _ => return Err(ONE_SONG),
+    }
+    enqueue.when = When::Wish;
+    enqueue.keep_wishes = false;
+    enqueue.repeat = false;
+    enqueue.guest = Some(tag_of(guest));
+    Ok(())
+}
+
+fn names_address(call: &mut AnyCall) -> bool {
+    let is_address = |enqueue: &Enqueue| matches!(enqueue.choice, Choice::Address(_));
+    if let Some(PickCall::Enqueue(call)) = call.as_mut_of() {
+        is_address(&call.request)
+    } else if let Some(ForwardCall::EnqueueAt(call)) = call.as_mut_of() {
+        is_address(&call.request.enqueue)
+    } else if let Some(SiteCall::EditSite(call)) = call.as_mut_of() {
+        matches!(
+            call.request.edit,
+            Edit::Saved(SavedEdit::SaveRadio(..)) | Edit::Import(_)
+        )
+    } else {
+        false
+    }
+}

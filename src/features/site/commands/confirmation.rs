@@ -1,0 +1,88 @@
+//! The line with which a command confirms an edit of the site.
+
+use crate::features::site::routes::options::{
+    NameSite, RemoveStation, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
+};
+use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom, Tune};
+use lanradio_core::site::GuestMode;
+
+/// A command that can say what it did.
+pub(crate) trait Confirm {
+    /// The line for the user, once the command has succeeded.
+    fn confirmation(&self) -> String;
+}
+
+impl Confirm for Tune {
+    fn confirmation(&self) -> String {
+        let room = &self.room;
+        match self.station.as_deref() {
+            None => format!("turned {room} off"),
+            Some("") => format!("moved {room} to the main station"),
+            Some(station) => format!("moved {room} to the station {station}"),
+        }
+    }
+}
+
+impl Confirm for RenameRoom {
+    fn confirmation(&self) -> String {
+        match &self.name {
+            Some(name) => format!("renamed {} to {name}", self.room),
+            None => format!("named {} after its computer again", self.room),
+        }
+    }
+}
+
+impl Confirm for RemoveRoom {
+    fn confirmation(&self) -> String {
+        format!("removed the room {}", self.room)
+    }
+}
+
+impl Confirm for RemoveStation {
+    fn confirmation(&self) -> String {
+        format!("removed the station {}", self.station)
+    }
+}
+
+impl Confirm for NameSite {
+    fn confirmation(&self) -> String {
+        match &self.name {
+            Some(name) => format!("named the site {name}"),
+            None => "removed the site's name".into(),
+        }
+    }
+}
+
+impl Confirm for SetMaxVolume {
+    fn confirmation(&self) -> String {
+        match self.percent {
+            Some(percent) => format!("limited the volume to {percent} %"),
+            None => "removed the volume limit".into(),
+        }
+    }
+}
+
+impl Confirm for SetGuests {
+    fn confirmation(&self) -> String {
+        let state = match self.mode() {
+            GuestMode::Off => "off",
+            GuestMode::Wishes => "on: they can search and wish for songs",
+            GuestMode::WishesAndUploads => "on: they can search, wish for songs and upload them",
+        };
+        format!("turned guests {state}")
+    }
+}
+
+impl Confirm for SetUnicast {
+    fn confirmation(&self) -> String {
+        let state = if self.on { "on" } else { "off" };
+        format!("turned separate streams {state} for new stations")
+    }
+}
+
+impl Confirm for SetWishLimit {
+    fn confirmation(&self) -> String {
+        let limit = self.limit;
+        format!("set the limit of waiting wishes to {limit} for each guest")
+    }
+}

@@ -1,0 +1,92 @@
+//! The `lanradio site` operations that use the files of this computer's resident nodes instead of the network.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::base::storage::folder::Folder;
+use crate::base::storage::{site_file, slots};
+use lanradio_core::site::Document;
+use lanradio_sys::system::files::{service_state_folders, state_folder};
+
+/// The document that this computer has stored; `None` if it has none that this user can read.
+pub(super) fn read(console: &mut dyn Console) -> Option<Document> {
+    let mut merged = Document::default();
+    for path in state_folders()
+        .iter()
+        .flat_map(|state| slots::existing(state))
+    {
+        let (contents, error) = site_file::read(&Folder::at(path, None));
+        if let Some(error) = error {
+            console.warn(&error.to_string());
+        }
+        for (key, field) in contents.document.fields() {
+            merged.merge(key, field);
+        }
+    }
+    let has_fields = merged.fields().next().is_some();
+    has_fields.then_some(merged)
+}
+
+/// Deletes everything that this computer's resident nodes have stored, except for the uploads. Volumes and device clocks are kept too,
+/// because they belong to the hardware.
+///
+/// # Errors
+/// If a resident node is running here, or a folder cannot be deleted.
+pub(crate) fn reset(console: &mut dyn Console) -> Result<(), AppError> {
+    let mut folders = Vec::new();
+    for state in state_folders() {
+        match fs::read_dir(&state) {
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => console.warn(&format!(
+                "cannot look into {}; to reset the lanradio services too, run this command with sudo",
+                state.display()
+            )),
+            _ => folders.extend(slots::existing(&state)),
+        }
+    }
+    for path in &folders {
+        if slots::lock_slot(path)
+            .map_err(|error| failure(path, &error))?
+            .is_none()
+        {
+            return Err(AppError::Refused(
+                "a resident lanradio is running on this computer; stop it first, as with sudo systemctl stop 'lanradio*'".into(),
+            ));
+        }
+    }
+    for path in &folders {
+        match slots::reset(path).map_err(|error| failure(path, &error))? {
+            Some(uploads) => console.note(&format!(
+                "kept the uploaded songs in {}; delete that folder if you no longer want them",
+                uploads.display()
+            )),
+            None => console.detail(&format!("deleted {}", path.display())),
+        }
+    }
+    console.note(if folders.is_empty() {
+        "this computer has stored nothing about a site"
+    } else {
+        "this computer has forgotten its site, its queue and its cached songs"
+    });
+    Ok(())
+}
+
+/// The user's own state directory, and those of the packaged services.
+fn state_folders() -> Vec<PathBuf> {
+    let mut folders: Vec<_> = state_folder()
+        .into_iter()
+        .chain(service_state_folders())
+        .collect();
+    folders.sort();
+    folders.dedup();
+    folders
+}
+
+fn failure(path: &Path, error: &io::Error) -> AppError {
+    AppError::Refused(format!(
+        "cannot delete {}: {error}; check that the disk is writable, or run this command with sudo",
+        path.display()
+    ))
+}

@@ -1,0 +1,320 @@
+//! The commands `rooms`, `tune` and `site`.
+
+mod confirmation;
+pub(crate) mod local;
+pub(crate) mod survey;
+pub(crate) mod table;
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::Path;
+
+use serde_json::json;
+
+use super::backup;
+use super::commands::table::table;
+use super::problems::with_evident_problems;
+use super::report::{Report, Room, Speaker};
+use super::routes::room_settings::SetRoomSetting;
+use super::routes::rooms::Tune;
+use super::routes::{EXPORT, IMPORT, SITE};
+use super::settings::to_text;
+use crate::api::command::Command;
+use crate::api::endpoint::{Timeout, UNNAMED};
+use crate::api::request::Done;
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::network::client::ClientError;
+use crate::network::client::CommandClient;
+use crate::reporting::monitor::status::{STATUS, StatusQuery};
+use confirmation::Confirm;
+use lanradio_core::site::OFF;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::directory::is_same_name;
+
+/// The largest backup that is read. Nodes accept it if it has at most 4 MiB without its white space.
+const MAX_BACKUP_BYTES: u64 = 8 << 20;
+
+/// Where `tune` moves a room, and for how long.
+pub(crate) struct Destination<'a> {
+    /// A station's name, `-` or `off`.
+    pub(crate) word: &'a str,
+    pub(crate) is_temporary: bool,
+}
+
+/// Returns the output of `rooms`, and the result of checking that at least `expected` rooms are online.
+///
+/// # Errors
+/// If a node was found but does not answer.
+pub(crate) fn rooms(
+    client: &mut CommandClient<'_>,
+    as_json: bool,
+    expected: usize,
+) -> Result<(String, Result<(), AppError>), AppError> {
+    let known = fetch(client)?;
+    let has_answer = known.is_some();
+    let mut report = known.unwrap_or_default();
+    if !has_answer || report.has_only_released_nodes(client.station()) {
+        report.rooms.extend(released_rooms(client)?);
+    }
+    if !has_answer && report.rooms.is_empty() && !client.session.site.strangers.is_empty() {
+        return Err(client.no_node().into());
+    }
+    warn_of_strangers(client);
+    if !has_answer && report.rooms.is_empty() {
+        let interface = client.session.interface().to_owned();
+        client.note(&format!(
+            "no lanradio answers on {interface} (see --interface)"
+        ));
+    }
+    let text = if as_json {
+        format!("{}\n", json!(report))
+    } else {
+        table(&report)
+    };
+    let online = report.rooms.iter().filter(|room| room.online).count();
+    let mut parts = vec![format!("rooms online: {online} of {expected} expected")];
+    let offline = report.rooms.iter().filter(|room| !room.online);
+    parts.extend(offline.map(|room| format!("{} is offline", sanitize(&room.name))));
+    Ok((
+        text,
+        (online >= expected)
+            .then_some(())
+            .ok_or(AppError::TooFew(parts.join("; "))),
+    ))
+}
+
+/// Moves a room to another station, or turns it off.
+///
+/// # Errors
+/// As for [`edit`].
+pub(crate) fn tune<'a>(
+    client: &mut CommandClient<'_>,
+    room: &str,
+    to: impl Into<Destination<'a>>,
+) -> Result<(), AppError> {
+    let Destination { word, is_temporary } = to.into();
+    let station = match word {
+        _ if is_same_name(word, OFF) => None,
+        // `lanradio stations` shows an en dash.
+        UNNAMED | "–" => Some(""),
+        _ => Some(word.trim()),
+    };
+    let body = Tune {
+        room: room.into(),
+        station: station.map(Into::into),
+        off: station.is_none().then_some(true),
+        temporary: is_temporary,
+        // A station that somebody has named by hand is meant to stay.
+        temporary_station: is_temporary.then_some(false),
+    };
+    edit(client, &body)?;
+    let Some(report) = fetch(client).ok().flatten() else {
+        return Ok(());
+    };
+    let mut moved = report.rooms.iter().filter(|known| known.is_called(room));
+    if is_temporary && !moved.any(|known| known.temporary) {
+        client.console.note(&sanitize(&format!(
+            "{room} stays there, because it has left no opening hours to return to"
+        )));
+    }
+    if let Some(name) = station {
+        note_unless_on_air(&report, room, name, client.console);
+    }
+    Ok(())
+}
+
+fn note_unless_on_air(report: &Report, room: &str, name: &str, console: &mut dyn Console) {
+    let on_air = report.stations.iter().filter(|station| station.on_air);
+    let on_air: Vec<_> = on_air
+        .map(|station| station.name.as_deref().unwrap_or_default())
+        .collect();
+    if !on_air.iter().any(|known| is_same_name(known, name)) {
+        let names: Vec<_> = on_air
+            .iter()
+            .map(|name| {
+                if name.is_empty() {
+                    "- (the main station)"
+                } else {
+                    name
+                }
+            })
+            .collect();
+        let others = match names[..] {
+            [] => String::new(),
+            _ => format!("; on air: {}", names.join(", ")),
+        };
+        console.note(&sanitize(&format!(
+            "that station is not on air, so {room} is silent until it starts or resumes{others}"
+        )));
+    }
+}
+
+/// Sends a command that edits the site, and says what it did.
+///
+/// # Errors
+/// If no node is running, or the edit is refused.
+pub(crate) fn edit(
+    client: &mut CommandClient<'_>,
+    command: &(impl Command<Response = Done> + Confirm),
+) -> Result<(), AppError> {
+    let done = client.command(command)?;
+    client.note(&command.confirmation());
+    warn_unless_applied(done, client.console);
+    Ok(())
+}
+
+/// Changes a setting of a room, and says so.
+///
+/// # Errors
+/// As for [`edit`].
+pub(crate) fn set(
+    client: &mut CommandClient<'_>,
+    command: &SetRoomSetting,
+) -> Result<(), AppError> {
+    let done = client.call(command.endpoint(), command)?;
+    let name = command.setting.name();
+    let value = to_text(command.setting, &command.value);
+    client.note(&format!("set the {name} of {} to {value}", command.room));
+    warn_unless_applied(done, client.console);
+    Ok(())
+}
+
+/// The site as a running node sees it; `None` if there is none.
+///
+/// # Errors
+/// If a node was found but does not answer.
+pub(crate) fn fetch(client: &mut CommandClient<'_>) -> Result<Option<Report>, AppError> {
+    match client.ask_site(SITE, &()) {
+        Err(ClientError::NoNode(_)) => Ok(None),
+        response => Ok(Some(with_evident_problems(response?.parse()?))),
+    }
+}
+
+/// The site, if a node reports it promptly.
+pub(crate) fn try_fetch(client: &mut CommandClient<'_>) -> Option<Report> {
+    let report = client.call(SITE.within(Timeout::Optional), &()).ok()?;
+    Some(with_evident_problems(report))
+}
+
+/// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.
+///
+/// # Errors
+/// If there is no site to back up, or the file cannot be written.
+pub(crate) fn export(
+    client: &mut CommandClient<'_>,
+    file: Option<&Path>,
+) -> Result<String, AppError> {
+    let text = match client.ask_site(EXPORT, &()) {
+        Ok(response) => String::from_utf8_lossy(&response.into_bytes()).into_owned(),
+        Err(error @ ClientError::NoNode(_)) => {
+            let document = local::read(client.console).ok_or(error)?;
+            client
+                .console
+                .note("no lanradio is running, so this is the copy that this computer has stored");
+            backup::write(&document)
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
+        return Ok(text);
+    };
+    let cannot = |error| {
+        AppError::Files(format!(
+            "cannot write {}: {error}; choose another file",
+            file.display()
+        ))
+    };
+    fs::write(file, text)
+        .map(|()| String::new())
+        .map_err(cannot)
+}
+
+/// Restores a backup from `file`, or from standard input.
+///
+/// # Errors
+/// If it is not a valid backup, or no node is running. Nothing has changed then.
+pub(crate) fn import(client: &mut CommandClient<'_>, file: Option<&Path>) -> Result<(), AppError> {
+    let file = file.filter(|file| file.as_os_str() != "-");
+    let name = file.map_or("standard input".into(), |file| file.display().to_string());
+    let failed = |error: &dyn std::fmt::Display| {
+        AppError::Files(sanitize(&format!("cannot import {name}: {error}")))
+    };
+    let mut bytes = Vec::new();
+    let read = match file {
+        Some(file) => {
+            File::open(file).and_then(|file| file.take(MAX_BACKUP_BYTES).read_to_end(&mut bytes))
+        }
+        None => std::io::stdin()
+            .take(MAX_BACKUP_BYTES)
+            .read_to_end(&mut bytes),
+    };
+    read.map_err(|error| failed(&error))?;
+    // PowerShell's `>` writes UTF-16, and Notepad may add a byte order mark.
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
+    let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
+    let done = client.call(IMPORT, &backup)?;
+    client.note(&format!("restored the backup from {name}"));
+    warn_unless_applied(done, client.console);
+    warn_unless_stored(done.is_stored(), client.console);
+    Ok(())
+}
+
+/// Warns if no computer has stored an edit on its disk.
+pub(crate) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
+    if !is_stored {
+        console.warn("no resident computer has stored the site, so it lasts only while lanradio is running somewhere (see --resident)");
+    }
+}
+
+/// Warns if a room has not confirmed an edit.
+pub(crate) fn warn_unless_applied(done: Done, console: &mut dyn Console) {
+    if !done.is_applied() {
+        console.warn(
+            "a room has not confirmed the change; a resident room applies it when it is back",
+        );
+    }
+}
+
+/// The rooms of a station in which all nodes run an earlier release.
+fn released_rooms(client: &mut CommandClient<'_>) -> Result<Vec<Room>, AppError> {
+    let status = match client.ask_leader(STATUS, &StatusQuery { limit: Some(0) }) {
+        Ok(Some(response)) => response.parse()?,
+        Ok(None) | Err(ClientError::Other(AppError::NoStation { .. })) => return Ok(Vec::new()),
+        Err(error) => return Err(error.into()),
+    };
+    let listeners = status
+        .nodes
+        .into_iter()
+        .filter(|node| node.volume_percent.is_some() || node.health.listens == Some(true));
+    let rooms = listeners.map(|node| {
+        let volume_percent = node.volume_percent;
+        let muted = node.muted == Some(true);
+        let speaker = Speaker {
+            id: node.id.clone(),
+            online: true,
+            outdated: true,
+            volume_percent,
+            muted,
+            ..Speaker::default()
+        };
+        Room {
+            id: node.id,
+            name: sanitize(&node.name),
+            online: true,
+            station: client.station().map(Into::into),
+            volume_percent,
+            muted,
+            speakers: vec![speaker],
+            ..Room::default()
+        }
+    });
+    Ok(rooms.collect())
+}
+
+fn warn_of_strangers(client: &mut CommandClient<'_>) {
+    for stranger in client.session.site.strangers.keys() {
+        client.console.warn(&stranger.sentence());
+    }
+}

@@ -1,0 +1,82 @@
+//! The problems that follow from the site's document: rooms that are offline, and the name of an edit that was overruled.
+
+use super::report::Report;
+use crate::reporting::monitor::problem::{Code, Condition, Problem};
+use lanradio_core::site::{Site, Symptom, View};
+use lanradio_sys::clock::Clock;
+use lanradio_wire::site::{Cause, Key};
+
+/// The resident speakers that are not running.
+pub(crate) fn offline_speakers(view: &View) -> impl Iterator<Item = Condition> {
+    view.rooms.iter().flat_map(|room| {
+        let offline = room.members.iter().filter(|member| !member.is_online());
+        offline.map(|member| {
+            let id = member.speaker.id.to_string();
+            offline_speaker(room.name(), &id, room.main().is_online())
+        })
+    })
+}
+
+/// The condition of a site whose rules have no trusted time.
+pub(crate) fn untrusted_clock() -> Condition {
+    Condition::new(
+        Code::ClockUntrusted,
+        "no clock can be trusted, so the timetable does nothing",
+        "set the time on the web page or with lanradio schedule time, or give one computer NTP or a battery clock",
+    )
+}
+
+/// The symptom of an edit that was made at this node and has been overruled.
+pub(crate) fn overruled_edit(site: &Site) -> Option<Symptom> {
+    let setting = setting_name(site.overruled_edit()?, site);
+    Some(Symptom::about(Cause::EditOverruled, &setting))
+}
+
+/// Adds the problems that a report shows by itself, because a node of release 16134ff4 lists none.
+pub(super) fn with_evident_problems(mut report: Report) -> Report {
+    if !report.problems.is_empty() {
+        return report;
+    }
+    let offline = report.rooms.iter().flat_map(|room| {
+        let offline = room.speakers.iter().filter(|speaker| !speaker.online);
+        offline.map(|speaker| offline_speaker(&room.name, &speaker.id, room.online))
+    });
+    let timetable = &report.timetable;
+    let clock = (timetable.rules > 0 && !timetable.clock.trusted).then(untrusted_clock);
+    let now = Clock::new().wall_before(0);
+    let conditions = offline.chain(clock);
+    report.problems = conditions.map(|one| Problem::new(&one, now)).collect();
+    report
+}
+
+fn offline_speaker(room: &str, id: &str, has_other_speaker: bool) -> Condition {
+    let text = if has_other_speaker {
+        format!("a speaker of {room} is offline")
+    } else {
+        format!("{room} is offline")
+    };
+    let remedy = format!(
+        "check its power and its network; if it is gone for good, remove it in the web page's settings or with lanradio rooms remove {id:.8}"
+    );
+    Condition::new(Code::RoomOffline, text, remedy)
+        .in_room(room)
+        .about(id)
+}
+
+/// What people call the setting in this field.
+fn setting_name(key: &Key, site: &Site) -> String {
+    let column = key.column.replace('_', " ");
+    match (key.table.as_str(), key.row.as_str()) {
+        ("timetable", "site") => "the time zone".into(),
+        ("timetable", _) => "a day without bells".into(),
+        ("settings", _) => format!("the site's {column}"),
+        ("speakers", id) => {
+            let view = site.view();
+            let room = view.find_room(id).map_or("a room", |room| room.name());
+            format!("the {} of {room}", column.trim_end_matches(" us"))
+        }
+        ("rules", id) => format!("rule {id} of the timetable"),
+        ("days", _) => "the special days".into(),
+        (table, _) => format!("the {table}"),
+    }
+}

@@ -1,0 +1,422 @@
+//! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/reference/http-api.md` lists its fields.
+
+pub mod now_playing;
+pub mod timetable;
+
+use std::net::{IpAddr, SocketAddr};
+
+use serde::{Deserialize, Serialize};
+
+use super::settings::SettingFields;
+use crate::api::page_url;
+use crate::base::version::EARLY_RELEASES;
+use crate::reporting::monitor::problem::Problem;
+use lanradio_core::site::room_settings::ROOM_SETTINGS;
+use lanradio_core::site::{self, Document, Kind, Member, Site, View};
+use lanradio_core::station::directory::{Directory, Listed};
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::at_port;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::Playback;
+use lanradio_wire::time::Instant;
+use now_playing::NowPlaying;
+use timetable::Summary;
+
+/// The site as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Site"))]
+#[serde(default)]
+pub struct Report {
+    /// The site's id. `None` while the node starts, and if the site has a passphrase but no resident.
+    pub id: Option<String>,
+    /// The `.local` name under which a running computer serves the web page on port 7777; `None` without an id.
+    pub host_name: Option<String>,
+    /// The site's name.
+    pub name: Option<String>,
+    /// The limit for rooms that have none of their own.
+    pub max_volume_percent: Option<u16>,
+    /// Whether the site has a passphrase.
+    pub key: bool,
+    /// How many resident nodes are running.
+    pub residents: usize,
+    /// The rooms, sorted by name.
+    pub rooms: Vec<Room>,
+    /// The stations, sorted by name. The main station is first.
+    pub stations: Vec<Station>,
+    /// The site's music.
+    pub library: Library,
+    /// The saved playlists, sorted by name.
+    pub playlists: Vec<Playlist>,
+    /// The saved radios, sorted by name.
+    pub radios: Vec<Radio>,
+    /// Whether clients that are not staff are limited to searching and wishing.
+    pub guests: bool,
+    /// Whether guests may also upload songs.
+    pub guest_uploads: bool,
+    /// How many wishes of one guest can wait in a queue.
+    pub wish_limit: u16,
+    /// Whether new stations send their music only by unicast.
+    pub unicast: bool,
+    /// The state of the timetable and the alarm.
+    pub timetable: Summary,
+    /// What is wrong in the site, the worst first.
+    pub problems: Vec<Problem>,
+}
+
+/// The state of the library.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LibraryState"))]
+#[serde(default)]
+pub struct Library {
+    /// The number of songs.
+    pub songs: usize,
+    /// Whether any computer is scanning its folders.
+    pub scanning: bool,
+    /// Changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved playlist.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "PlaylistState"))]
+#[serde(default)]
+pub struct Playlist {
+    /// The playlist's name.
+    pub name: String,
+    /// The number of songs.
+    pub songs: usize,
+    /// Changes whenever the songs do.
+    pub revision: u64,
+}
+
+/// A saved radio. Its address is left out, because it may contain a password.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "RadioName"))]
+#[serde(default)]
+pub struct Radio {
+    /// The radio's name.
+    pub name: String,
+}
+
+/// A room. Its settings are those of its first speaker that is online.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub struct Room {
+    /// The id of its first speaker. Unlike the ids of `GET /api/v1/rooms`, it survives a restart.
+    pub id: String,
+    /// The room's name.
+    pub name: String,
+    /// Whether at least one of its speakers is running.
+    pub online: bool,
+    /// Its station; `None` if that is the main station, or the room is off.
+    pub station: Option<String>,
+    /// The station that it is tuned to, or returns to when it is turned on; `None` for the main station.
+    pub last_station: Option<String>,
+    /// Whether it is tuned to no station.
+    pub off: bool,
+    /// Whether it has been moved temporarily, and will return by itself.
+    pub temporary: bool,
+    /// Whether `lanradio tune` can move it.
+    pub movable: bool,
+    /// Its volume; `None` for a room that runs the first release.
+    pub volume_percent: Option<u16>,
+    /// Whether it is muted.
+    pub muted: bool,
+    /// Its speakers, sorted by id.
+    pub speakers: Vec<Speaker>,
+}
+
+/// One output of one computer.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub struct Speaker {
+    /// The speaker's id.
+    pub id: String,
+    /// Whether it is running.
+    pub online: bool,
+    /// Whether it is resident, and so stays listed while it is offline.
+    pub resident: bool,
+    /// Whether it runs an earlier release, which does not support sites.
+    pub outdated: bool,
+    /// Its version of lanradio; `None` while it is offline.
+    pub version: Option<String>,
+    /// The address of its computer; `None` if it is offline or outdated.
+    pub address: Option<IpAddr>,
+    /// The web page and API of its computer; `None` if it is offline or outdated, or other computers cannot reach it.
+    pub page: Option<String>,
+    /// Its volume; `None` if it runs the first release.
+    pub volume_percent: Option<u16>,
+    /// Whether it is muted.
+    pub muted: bool,
+    /// The limit for its volume.
+    pub max_volume_percent: u16,
+    /// Its room settings, such as `delay_ms` and `channel`.
+    #[serde(flatten)]
+    pub settings: SettingFields,
+    /// Which of `name`, `station`, `delay`, `channel`, `bass`, `treble` and `device` its own flags determine. `device` is listed only for a
+    /// resident.
+    pub fixed: Vec<String>,
+}
+
+/// A station, on air or not.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub struct Station {
+    /// The station's name; `None` for the main station.
+    pub name: Option<String>,
+    /// Whether it has a leader.
+    pub on_air: bool,
+    /// Whether it is paused.
+    pub paused: bool,
+    /// The title of the current song; may be empty.
+    pub title: String,
+    /// The artist of the current song; may be empty.
+    pub artist: String,
+    /// What it is playing or has paused; `None` if that is nothing.
+    pub now_playing: Option<NowPlaying>,
+    /// The web page of one of its nodes; null if none can be reached.
+    pub page: Option<String>,
+    /// Whether the node that made this report is tuned to it.
+    pub is_here: bool,
+}
+
+impl Report {
+    /// The report of a node whose web page is at `page`, and that is tuned to `own_station`.
+    pub(crate) fn new(
+        view: &View,
+        site: &Site,
+        directory: &Directory,
+        (page, own_station): (SocketAddr, Option<&str>),
+        key: bool,
+    ) -> Report {
+        // A station of released nodes is known only from its listing.
+        let listed = directory
+            .names()
+            .into_iter()
+            .filter(|name| view.station(name).is_none());
+        let listed: Vec<_> = listed
+            .map(|name| site::Station {
+                name: name.into(),
+                playback: Playback::Waiting,
+                node: None,
+            })
+            .collect();
+        let stations = view.stations.iter().chain(&listed).map(|station| Station {
+            is_here: own_station.is_some_and(|own| is_same_name(own, &station.name)),
+            ..Station::new(station, site, directory, page)
+        });
+        Report {
+            name: view.name.as_deref().map(sanitize),
+            max_volume_percent: view.max_volume,
+            key,
+            residents: view.residents,
+            rooms: view
+                .rooms
+                .iter()
+                .map(|room| Room::new(room, page))
+                .collect(),
+            stations: stations.collect(),
+            ..Report::default()
+        }
+    }
+
+    /// Adds the library, the playlists, the radios and the settings for guests.
+    #[must_use]
+    pub(crate) fn with_music(self, site: &Site, library: Library) -> Report {
+        let saved = site.saved();
+        let guests = site.guests();
+        let playlists = saved.playlists.iter().map(|playlist| Playlist {
+            name: playlist.name.clone(),
+            songs: playlist.songs.len(),
+            revision: playlist.revision,
+        });
+        let radios = saved.radios.iter().map(|radio| Radio {
+            name: radio.name.clone(),
+        });
+        Report {
+            library,
+            playlists: playlists.collect(),
+            radios: radios.collect(),
+            guests: guests.is_on,
+            guest_uploads: guests.may_upload,
+            wish_limit: guests.wish_limit,
+            unicast: site.is_unicast(),
+            ..self
+        }
+    }
+
+    /// Adds the stations that the rooms remember while they are off. `view` is the one that this report was made from.
+    pub(crate) fn add_last_stations(&mut self, view: &View, document: &Document) {
+        for (room, last) in self.rooms.iter_mut().zip(view.last_stations(document)) {
+            room.last_station = last.as_deref().and_then(named);
+        }
+    }
+
+    /// The report with the positions of its songs at `now`.
+    #[must_use]
+    pub(crate) fn at(mut self, now: Instant) -> Report {
+        let songs = self
+            .stations
+            .iter_mut()
+            .filter_map(|station| station.now_playing.as_mut());
+        for song in songs {
+            song.advance(now);
+        }
+        self
+    }
+
+    /// Marks the rooms that will return to their home. `view` is the one that this report was made from.
+    pub(crate) fn mark_temporary(&mut self, view: &View, has_opening_hours: impl Fn(&str) -> bool) {
+        for (room, main) in self
+            .rooms
+            .iter_mut()
+            .zip(view.rooms.iter().map(site::Room::main))
+        {
+            room.temporary = main.is_away && main.home.as_deref().is_some_and(&has_opening_hours);
+        }
+    }
+
+    /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
+    pub(crate) fn has_only_released_nodes(&self, station: Option<&str>) -> bool {
+        let is_wanted = |known: &&Station| {
+            let name = known.name.as_deref().unwrap_or_default();
+            is_same_name(name, station.unwrap_or_default())
+        };
+        let mut listed = self.stations.iter().filter(is_wanted);
+        listed.any(|known| known.on_air && known.page.is_none())
+            && !self
+                .rooms
+                .iter()
+                .any(|room| room.online && room.is_on(station))
+    }
+}
+
+impl Room {
+    /// Whether it is tuned to this station; `None` is the main station.
+    pub(crate) fn is_on(&self, station: Option<&str>) -> bool {
+        !self.off
+            && is_same_name(
+                self.station.as_deref().unwrap_or_default(),
+                station.unwrap_or_default(),
+            )
+    }
+
+    /// Whether `text` is its name, or the id of one of its speakers.
+    pub(crate) fn is_called(&self, text: &str) -> bool {
+        let mut ids = self.speakers.iter().map(|speaker| &speaker.id);
+        is_same_name(&self.name, text) || ids.any(|id| site::has_id(id, text))
+    }
+
+    fn new(room: &site::Room, own_page: SocketAddr) -> Room {
+        let main = room.main();
+        Room {
+            id: room.id().to_string(),
+            name: sanitize(room.name()),
+            online: main.is_online(),
+            station: main.station.as_deref().and_then(named),
+            last_station: None,
+            off: main.station.is_none(),
+            temporary: false,
+            movable: room
+                .members
+                .iter()
+                .all(|member| !member.speaker.fixed.station),
+            volume_percent: percent(main),
+            muted: main.speaker.volume.is_muted,
+            speakers: room
+                .members
+                .iter()
+                .map(|member| Speaker::new(member, own_page))
+                .collect(),
+        }
+    }
+}
+
+impl Speaker {
+    fn new(member: &Member, own_page: SocketAddr) -> Speaker {
+        let speaker = member.speaker;
+        let fixed = member.speaker.fixed;
+        let settings = ROOM_SETTINGS
+            .iter()
+            .map(|setting| (setting.name(), member.fixed.get(setting).is_some()));
+        let fixed = [("name", fixed.name), ("station", fixed.station)]
+            .into_iter()
+            .chain(settings);
+        Speaker {
+            id: speaker.id.to_string(),
+            online: member.is_online(),
+            resident: member.kind == Kind::Resident,
+            outdated: member.is_released(),
+            version: member
+                .is_online()
+                .then(|| sanitize(member.version.as_deref().unwrap_or(EARLY_RELEASES))),
+            address: member.node.map(|node| node.addr.unwrap_or(own_page).ip()),
+            page: member.node.and_then(|node| page_of(node, own_page)),
+            volume_percent: percent(member),
+            muted: speaker.volume.is_muted,
+            max_volume_percent: speaker.max_volume,
+            settings: SettingFields(member.values.clone()),
+            fixed: fixed
+                .filter(|(_, is_fixed)| *is_fixed)
+                .map(|(name, _)| name.into())
+                .collect(),
+        }
+    }
+}
+
+impl Station {
+    fn new(
+        station: &site::Station,
+        site: &Site,
+        directory: &Directory,
+        own_page: SocketAddr,
+    ) -> Station {
+        let listed = directory.get_by_name(&station.name);
+        let listing = listed.map(Listed::listing);
+        let name = Some(station.name.as_str()).filter(|name| !name.is_empty());
+        // The view names whichever other node it has heard last, which would change the report with every beacon.
+        let page = station.node.and_then(|node| {
+            let leader = node.addr.and(leader_api(&station.name, site, directory));
+            leader.map_or_else(|| page_of(node, own_page), page_url::page)
+        });
+        Station {
+            name: named(&station.name),
+            on_air: listing.is_some() || station.playback != Playback::Waiting,
+            paused: station.playback == Playback::Paused,
+            title: listing
+                .map(|listing| sanitize(&listing.title))
+                .unwrap_or_default(),
+            artist: listing
+                .map(|listing| sanitize(&listing.artist))
+                .unwrap_or_default(),
+            now_playing: listed.and_then(|listed| NowPlaying::of(name, listed)),
+            page,
+            is_here: false,
+        }
+    }
+}
+
+/// The address of the API of a station's leader, if that is another node of the site and can be reached.
+pub(super) fn leader_api(station: &str, site: &Site, directory: &Directory) -> Option<SocketAddr> {
+    let leader = directory.get_by_name(station)?.leader();
+    let node = site.neighbours().find(|node| node.addr == leader)?;
+    let port = node.presence.http_port;
+    (port != 0).then(|| at_port(leader, port))
+}
+
+/// The URL of a node's web page. Of other nodes, only the port of the API is known, which serves the page too.
+fn page_of(node: site::Running, own_page: SocketAddr) -> Option<String> {
+    let addr = node.addr.map(|addr| at_port(addr, node.http_port));
+    page_url::page(addr.unwrap_or(own_page))
+}
+
+fn named(station: &str) -> Option<String> {
+    (!station.is_empty()).then(|| sanitize(station))
+}
+
+fn percent(member: &Member) -> Option<u16> {
+    (member.kind != Kind::Released { has_volume: false }).then_some(member.speaker.volume.percent)
+}

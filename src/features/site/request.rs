@@ -1,0 +1,170 @@
+//! The requests about the whole site, and those that reach another station through this node.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::report::Report;
+use crate::api::access::{Permission, Scope};
+use crate::api::calls::calls;
+use crate::api::request::{Done, Request};
+use crate::api::role::GetRole;
+use crate::features::library::request::EnqueueAt;
+use crate::output::device::listing::Device;
+use lanradio_core::site::{Edit, Move, Saved};
+
+calls! {
+    /// A request about the whole site.
+    SiteCall { GetSite, ExportSite, EditSite, GetSaved, GetRole }
+}
+
+calls! {
+    /// A request for a station or a speaker that the client names.
+    ForwardCall { ForwardQuery, ForwardCommand, ForwardCover, EnqueueAt, GetDevices }
+}
+
+calls! {
+    /// A request about a room that needs the timetable.
+    RoomCall { MoveTemporarily, TestSound }
+}
+
+/// The rooms and stations.
+#[derive(Debug)]
+pub struct GetSite;
+
+impl Request for GetSite {
+    type Response = Report;
+    const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// A backup of the site, as the text of its file.
+#[derive(Debug)]
+pub struct ExportSite;
+
+impl Request for ExportSite {
+    type Response = String;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Edits the site, and responds once the edit is confirmed.
+#[derive(Debug)]
+pub struct EditSite {
+    /// Identifies the command across retries.
+    pub number: u64,
+    /// The edit to make.
+    pub edit: Edit,
+}
+
+impl Request for EditSite {
+    type Response = Done;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The saved playlists and radios.
+#[derive(Debug)]
+pub struct GetSaved;
+
+impl Request for GetSaved {
+    type Response = Arc<Saved>;
+    const PERMISSION: Permission = Permission::Read;
+}
+
+/// A GET request for a node of a station. The response is that node's JSON document.
+#[derive(Debug)]
+pub struct ForwardQuery {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The path and query to request from that node.
+    pub path: String,
+}
+
+impl Request for ForwardQuery {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// A command for a node of a station. The response is that node's JSON document.
+#[derive(Debug)]
+pub struct ForwardCommand {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The path to request from that node.
+    pub path: String,
+    /// The command's JSON body.
+    pub body: Vec<u8>,
+}
+
+impl Request for ForwardCommand {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// A request for artwork to the other nodes of a station. The response is the picture.
+#[derive(Debug)]
+pub struct ForwardCover {
+    /// The station's name; empty for the unnamed one.
+    pub station: String,
+    /// The path to request from those nodes.
+    pub path: String,
+}
+
+impl Request for ForwardCover {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Moves a room until the next boundary of the opening hours that it leaves, and responds once the edit is confirmed.
+#[derive(Debug)]
+pub struct MoveTemporarily {
+    /// Identifies the command across retries.
+    pub number: u64,
+    /// The move. The node fills in its way back.
+    pub wanted: Move,
+}
+
+impl Request for MoveTemporarily {
+    type Response = Done;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Plays a chime in the room with this name, or on the speaker with this id. The response comes once the sound devices have opened.
+#[derive(Debug)]
+pub struct TestSound(pub String);
+
+impl Request for TestSound {
+    type Response = ();
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The sound devices of the speaker with this id or name, from its own computer.
+#[derive(Debug)]
+pub struct GetDevices(pub String);
+
+impl Request for GetDevices {
+    type Response = Devices;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The sound devices of a speaker's computer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "SoundDevices"))]
+pub struct Devices {
+    /// The devices that are present, apart from ALSA's default.
+    pub devices: Vec<Device>,
+    /// The device that the speaker is to play on, which may be unplugged; `None` for the default one.
+    pub chosen: Option<String>,
+    /// Whether the computer's own flag or setting decides.
+    pub fixed: bool,
+    /// Why the speaker's device cannot be opened, in words. It is left out unless a reason is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) failure: Option<String>,
+}

@@ -1,0 +1,132 @@
+//! The routes of the site.
+
+pub(crate) mod devices;
+pub(crate) mod options;
+pub(crate) mod room_settings;
+pub(crate) mod rooms;
+
+use axum::Router;
+use axum::body::Body;
+use axum::http::{HeaderMap, Uri};
+use axum::routing::{get, post};
+use serde::Serialize;
+
+use crate::api::command::{Context, router};
+#[cfg(test)]
+use crate::api::description::Description;
+use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
+use crate::api::error::RequestError;
+use crate::api::http::arguments::check_query;
+use crate::api::http::body::{command_number, json_body};
+use crate::api::http::client::RouteClient;
+use crate::api::http::response::{HttpResult, JSON, content, json};
+use crate::api::request::Done;
+use crate::api::role::GetRole;
+use crate::features::site::backup;
+use crate::features::site::report::Report;
+use crate::features::site::request::{EditSite, ExportSite, GetSite};
+use crate::reporting::monitor::problem::Problem;
+use devices::DEVICES;
+use lanradio_core::site::Edit;
+
+/// The largest backup, with full playlists and a full timetable.
+const MAX_BACKUP_BYTES: usize = 4 << 20;
+
+/// The rooms and stations.
+pub(crate) const SITE: Endpoint<(), Report> =
+    Endpoint::new(Form::Get, "/api/v1/site", Timeout::Ordinary);
+/// What is wrong in the site.
+const PROBLEMS: Endpoint<(), Problems> =
+    Endpoint::new(Form::Get, "/api/v1/problems", Timeout::Ordinary);
+/// A backup, as the text of its file.
+pub(crate) const EXPORT: Endpoint<(), String> =
+    Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::Ordinary);
+/// Restores a backup.
+pub(crate) const IMPORT: Endpoint<serde_json::Value, Done> =
+    Endpoint::new(Form::Json, "/api/v1/site/import", Timeout::Ordinary);
+
+/// The response of [`PROBLEMS`].
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct Problems {
+    /// The problems, the worst first.
+    problems: Vec<Problem>,
+}
+
+/// The routes that show and edit the site.
+pub(crate) fn routes() -> Router {
+    router([rooms::table(), room_settings::table(), options::table()].concat())
+        .route("/api/v1/me", get(me))
+        .route(&SITE.path, get(show))
+        .route(&PROBLEMS.path, get(problems))
+        .route(&DEVICES.path, get(devices::list))
+        .route(&EXPORT.path, get(export))
+        .route(&IMPORT.path, post(import))
+}
+
+/// Adds the routes to the OpenAPI description.
+#[cfg(test)]
+pub(crate) fn describe(api: &mut Description) {
+    api.get("/api/v1/me", "What this client may do")
+        .json::<crate::api::role::Me>();
+    api.endpoint(&SITE, "The rooms and stations");
+    api.endpoint(&PROBLEMS, "What is wrong in the site");
+    api.endpoint(&DEVICES, "The sound devices of a speaker's computer")
+        .request::<crate::features::site::request::GetDevices>();
+    api.get(&EXPORT.path, "A backup of the site")
+        .request::<ExportSite>()
+        .json::<backup::Backup>();
+    api.post(&IMPORT.path, "Restore a backup")
+        .body::<backup::Backup>()
+        .json::<Done>();
+    api.commands([rooms::table(), options::table()].concat());
+    room_settings::describe(api);
+}
+
+/// `GET /api/v1/me`.
+async fn me(client: RouteClient) -> HttpResult {
+    client.call_for_json(GetRole).await
+}
+
+/// `GET /api/v1/site`.
+async fn show(client: RouteClient) -> HttpResult {
+    client.call_for_json(GetSite).await
+}
+
+/// `GET /api/v1/problems`.
+async fn problems(client: RouteClient) -> HttpResult {
+    let problems = client.call(GetSite).await?.problems;
+    Ok(json(&Problems { problems }))
+}
+
+/// `GET /api/v1/site/export`.
+async fn export(client: RouteClient) -> HttpResult {
+    let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
+    client.require_staff(why).await?;
+    Ok(content(JSON, client.call(ExportSite).await?))
+}
+
+/// `POST /api/v1/site/import`.
+async fn import(client: RouteClient, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
+    let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
+    check_query(&uri, &[], &[])?;
+    let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
+    let number = command_number(None)?;
+    client
+        .call_for_json(EditSite {
+            number,
+            edit: Edit::Import(values),
+        })
+        .await
+}
+
+/// Translates a station's name in a request, in which `-` means the unnamed one.
+pub(crate) fn station_name(word: String) -> String {
+    if word == UNNAMED { String::new() } else { word }
+}
+
+/// Makes a command's edit, and responds once the site has confirmed it.
+pub(crate) async fn apply(cx: &Context<EditSite>, edit: Edit) -> HttpResult<Done> {
+    let number = cx.number;
+    cx.send(EditSite { number, edit }).await
+}

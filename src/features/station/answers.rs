@@ -1,0 +1,167 @@
+//! A node's responses to the requests about its station that need no other node.
+//!
+//! These functions run on the node's thread, after the client has been authorised.
+
+use super::artwork::library_song_with_cover;
+use super::listing;
+use super::request::{
+    ChangeVolume, CoverAt, Dismiss, FrameRun, GetCover, GetFile, GetFrames, GetPlan, PlanVolumes,
+    TrackFile, VolumePlan,
+};
+use super::view::NodeView;
+use crate::api::error::RequestError;
+use crate::api::json_list::JsonList;
+use crate::features::station::news::{Queue, Rooms};
+use crate::features::station::publisher;
+use lanradio_core::station::Frames;
+use lanradio_core::station::plan::Origin;
+use lanradio_core::station::queue::MAX_ENTRIES;
+use lanradio_wire::TrackId;
+use lanradio_wire::asset::{Asset, Joint};
+
+/// The most bytes of frames in one response: 16 s at 128 kbit/s.
+pub(crate) const PIECE_BYTES: usize = 256 << 10;
+
+pub(crate) fn programme(view: &NodeView<'_>) -> JsonList {
+    listing::programme(view.engine.node())
+}
+
+pub(crate) fn queue(view: &NodeView<'_>) -> Result<Queue, RequestError> {
+    let node = view.engine.node();
+    if node.followed_term().is_none() {
+        return Err(RequestError::NoStation);
+    }
+    if node.term().is_none() && !node.config().standby && !node.plan().has_whole_queue() {
+        return Err(RequestError::NoQueueCopy);
+    }
+    Ok(listing::queue(view))
+}
+
+pub(crate) fn announcements(view: &NodeView<'_>) -> Result<Vec<TrackId>, RequestError> {
+    let node = view.engine.node();
+    if node.followed_term().is_none() {
+        return Err(RequestError::NoStation);
+    }
+    if node.term().is_none() && *node.plan().origin() == Origin::Empty {
+        return Err(RequestError::NoQueueCopy);
+    }
+    Ok(listing::announcements(node).collect())
+}
+
+pub(crate) fn rooms(view: &NodeView<'_>) -> Rooms {
+    publisher::rooms(view.engine.node(), view.page)
+}
+
+pub(crate) fn cover(
+    view: &NodeView<'_>,
+    GetCover(song): GetCover,
+) -> Result<CoverAt, RequestError> {
+    let entry = view.engine.node().plan().queue().resolve(song);
+    let picture = entry.and_then(|entry| view.library.picture(entry.label.cover?));
+    let in_library = || library_song_with_cover(entry?, &view.site_library.catalog());
+    let cover = picture
+        .map(CoverAt::Here)
+        .or_else(|| in_library().map(CoverAt::Library));
+    cover.ok_or(RequestError::NoArtwork(song))
+}
+
+pub(crate) fn plan(
+    view: &mut NodeView<'_>,
+    GetPlan(request): GetPlan,
+) -> Result<Vec<u8>, RequestError> {
+    let bytes = view.engine.plan_bytes(request, view.now);
+    bytes.ok_or(RequestError::NoSuchPlan(request.digest))
+}
+
+pub(crate) fn volume_plan(
+    view: &mut NodeView<'_>,
+    PlanVolumes { number, change }: PlanVolumes,
+) -> VolumePlan {
+    let rooms = view.engine.plan_all_rooms(number, change).into_iter();
+    let commands = rooms.map(|one| ChangeVolume {
+        number: one.number,
+        room: Some(one.room.to_string()),
+        change: one.change,
+    });
+    VolumePlan::Commands(commands.collect())
+}
+
+pub(crate) fn dismiss(
+    view: &mut NodeView<'_>,
+    Dismiss(name): Dismiss,
+) -> Result<Vec<String>, RequestError> {
+    if view.engine.node().term().is_none() {
+        return Err(RequestError::NotLeader);
+    }
+    match view.engine.attendance_mut().dismiss(name.as_deref()) {
+        names if names.is_empty() && name.is_some() => Err(RequestError::NotMissing),
+        names => Ok(names),
+    }
+}
+
+/// Checks that the queue has room, before the client uploads a whole song.
+pub(crate) fn may_upload(view: &NodeView<'_>) -> Result<(), RequestError> {
+    if view.engine.node().plan().queue().len() >= MAX_ENTRIES {
+        return Err(RequestError::QueueFull(MAX_ENTRIES));
+    }
+    Ok(())
+}
+
+pub(crate) fn frames(
+    view: &NodeView<'_>,
+    GetFrames {
+        track,
+        from,
+        is_exact,
+    }: GetFrames,
+) -> Result<FrameRun, RequestError> {
+    let library = view.library;
+    let queue = view.engine.node().plan().queue();
+    let entry = if is_exact {
+        queue.by_encoding(track)
+    } else {
+        queue.resolve(track)
+    };
+    if entry.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
+        return Err(RequestError::NoSuchTrack(track));
+    }
+    let encoding = entry.map_or(track, |entry| entry.encoding);
+    let (bytes, next) = library.blocks(encoding, from, PIECE_BYTES);
+    let length = entry.and_then(|entry| entry.frames());
+    Ok(FrameRun {
+        bytes,
+        next,
+        is_last: length.is_some_and(|length| next >= length),
+    })
+}
+
+/// The packets of a song as it sounds alone: its joints replace the frames that it shares with its neighbours.
+pub(crate) fn file(
+    view: &NodeView<'_>,
+    GetFile(track): GetFile,
+) -> Result<TrackFile, RequestError> {
+    let entry = view.engine.node().plan().queue().resolve(track);
+    let entry = entry.ok_or(RequestError::NoSuchTrack(track))?;
+    let held = view.library.held_from(entry.encoding, 0);
+    let frames = entry
+        .frames()
+        .filter(|frames| held >= *frames && *frames > 0);
+    let frames = frames.ok_or(RequestError::Incomplete { track, held })?;
+    let joint = |joint| {
+        let (id, first) = Asset::Joint(entry.encoding, joint).address(0);
+        (id, first..first + view.library.held_from(id, first))
+    };
+    let beginning = joint(Joint::Beginning);
+    let replaced = (beginning.1.end - beginning.1.start).min(frames);
+    let parts = [
+        beginning,
+        (entry.encoding, replaced..frames),
+        joint(Joint::Ending),
+    ]
+    .into_iter();
+    Ok(TrackFile {
+        title: entry.label.title.to_string(),
+        artist: entry.label.artist.to_string(),
+        parts: parts.filter(|(_, frames)| !frames.is_empty()).collect(),
+    })
+}

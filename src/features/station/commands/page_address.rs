@@ -1,0 +1,115 @@
+//! Lookup of the web page's address for the `qr` command.
+
+use std::net::SocketAddr;
+
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::features::station::news::Rooms;
+use crate::features::station::routes::reading::ROOMS;
+use crate::network::client::ClientError;
+use crate::network::client::CommandClient;
+use crate::network::client::find::find_nodes;
+use crate::network::session::{NetworkConfig, Session};
+use crate::network::target::Target;
+use lanradio_sys::sockets::{Join, ports};
+use lanradio_wire::at_port;
+use lanradio_wire::keys::Password;
+
+/// Finds the web page of this computer if it runs a node, or else the leader's. With nothing on air, any node of the site will do. Returns
+/// `None` if Ctrl-C came first.
+///
+/// # Errors
+/// If there is no such page, or no node answers.
+pub fn find(
+    config: &NetworkConfig,
+    target: &Target,
+    console: &mut dyn Console,
+) -> Result<Option<String>, AppError> {
+    let mut session = Session::begin(config, target, Join::CONTROL, console)?;
+    let client = &mut CommandClient::new(&mut session, console);
+    // The key goes into the URL's fragment, which browsers do not send to the server.
+    let password = target
+        .passphrase
+        .as_ref()
+        .map(|passphrase| passphrase.keys().first.password(Password::Page));
+    let key = password
+        .map(|password| format!("/#key={password}"))
+        .unwrap_or_default();
+    let url = |page: SocketAddr| format!("http://{page}{key}");
+    if let Some(page) = of_this_computer(client) {
+        return Ok(Some(url(page)));
+    }
+    let rooms = match client.ask_station(ROOMS, &()) {
+        Ok(Some(response)) => response.parse()?,
+        Ok(None) => return Ok(None),
+        Err(ClientError::Other(error @ AppError::NoStation { .. })) => {
+            return match of_any_node(client) {
+                Some(page) => Ok(Some(url(page))),
+                None if client.session.system.signals.stop_asked() => Ok(None),
+                None => Err(error),
+            };
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let none =
+        "the sender has no web page that other devices can open (see lanradio help send, --page)";
+    // The leader's address is a loopback address only if this session's is.
+    match page_of(&rooms).filter(|page| is_reachable(*page, session.system.sockets.local_addr())) {
+        Some(page) => Ok(Some(url(page))),
+        None => Err(AppError::Refused(none.into())),
+    }
+}
+
+/// Probes this computer's own address on the ports that the station's nodes may use. Most of them are closed.
+fn of_this_computer(client: &CommandClient<'_>) -> Option<SocketAddr> {
+    let own = client.session.system.sockets.local_addr();
+    ports::of_nodes(client.session.group.port())
+        .find_map(|port| page_at(at_port(own, port), client))
+}
+
+fn of_any_node(client: &mut CommandClient<'_>) -> Option<SocketAddr> {
+    let mut nodes = find_nodes(client.session).into_iter();
+    nodes.find_map(|node| page_at(node, client).filter(|page| is_reachable(*page, node)))
+}
+
+/// False if `node` is another computer, and serves its page on its loopback interface.
+fn is_reachable(page: SocketAddr, node: SocketAddr) -> bool {
+    !page.ip().is_loopback() || node.ip().is_loopback()
+}
+
+fn page_at(addr: SocketAddr, client: &CommandClient<'_>) -> Option<SocketAddr> {
+    page_of(&client.probe(addr, ROOMS, &())?)
+}
+
+/// The page of the node that answered.
+fn page_of(rooms: &Rooms) -> Option<SocketAddr> {
+    let here = rooms.rooms.iter().find(|room| room.is_here)?;
+    address_in(here.page.as_ref()?)
+}
+
+/// The URL comes from the network and goes to a terminal, so only a socket address is accepted.
+fn address_in(url: &str) -> Option<SocketAddr> {
+    let address = url.strip_prefix("http://")?.trim_end_matches('/');
+    address.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn page_is_an_address_and_nothing_else() {
+        let parsed = |url| address_in(url).map(|address| address.to_string());
+        assert_eq!(parsed("http://10.0.0.7:80/").unwrap(), "10.0.0.7:80");
+        assert_eq!(parsed("http://[fd00::7]:80/").unwrap(), "[fd00::7]:80");
+        assert_eq!(parsed("http://10.0.0.7:80/\x1b[2J"), None);
+        assert_eq!(parsed("\x1b[2J"), None);
+    }
+
+    #[test]
+    fn loopback_page_of_another_computer_is_skipped() {
+        let [local, remote] = ["127.0.0.1:80", "10.0.0.7:80"].map(|addr| addr.parse().unwrap());
+        assert!(!is_reachable(local, remote));
+        assert!(is_reachable(local, local) && is_reachable(remote, remote));
+    }
+}

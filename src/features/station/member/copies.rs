@@ -1,0 +1,248 @@
+//! Requests to other nodes for plans and frames, and reports on the progress of copying.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::{Member, Output};
+use crate::features::station::answers::PIECE_BYTES;
+use crate::network::http_client::{FetchError, Fetched, Job};
+use crate::reporting::notice::Notice;
+use lanradio_core::station::Frames;
+use lanradio_core::station::node::{Fetch, ProposalFormat};
+use lanradio_core::station::queue::{Entry, SharedEntry};
+use lanradio_core::station::released::MAX_PLAN_BYTES;
+use lanradio_media::library::Kept;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::block::Block;
+use lanradio_wire::time::Instant;
+use lanradio_wire::{PlanDigest, TrackId};
+
+/// The longest response with frames: one piece, and the block that crosses its end.
+const MAX_FRAMES_BYTES: usize = PIECE_BYTES + (128 << 10);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
+/// A warning is shown after this many consecutive refusals of a proposal (1.5 s). The first few are normal, until the leader has heard of
+/// this node.
+const REFUSALS_BEFORE_WARNING: u32 = 3;
+
+/// The state of copying.
+#[derive(Default)]
+pub(super) struct Copies {
+    /// The requests in flight, by the key of their job.
+    pending: BTreeMap<u64, Purpose>,
+    next_key: u64,
+    /// The frames held and the length that the last `replica` event gave for each encoding.
+    reported: BTreeMap<TrackId, (u64, Option<u64>)>,
+    reported_full: bool,
+    /// How many proposals in a row the leader has refused.
+    refusals: u32,
+    reported_refusal: bool,
+}
+
+impl Copies {
+    /// Numbers its requests from `key` on, so that answers to an earlier node of this process match none of them.
+    pub(super) fn starting_at(key: u64) -> Copies {
+        Copies {
+            next_key: key,
+            ..Copies::default()
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Purpose {
+    Plan(PlanDigest),
+    Frames(TrackId),
+    Proposal,
+}
+
+impl Member {
+    /// Handles the result of an [`Output::Fetch`].
+    pub(crate) fn handle_fetched(&mut self, fetched: Fetched, now: Instant) {
+        let Some(purpose) = self.copies.pending.remove(&fetched.key) else {
+            return;
+        };
+        if let Err(error) = &fetched.result {
+            if let FetchError::TooLong { .. } = error {
+                self.engine.count_rejected("http_too_long");
+            }
+            self.detail(error.to_string());
+        }
+        match (purpose, fetched.result) {
+            (Purpose::Plan(digest), Ok(bytes)) => {
+                if let Err(error) = self.engine.handle_plan(digest, &bytes, now) {
+                    self.detail(error.to_string());
+                }
+            }
+            (Purpose::Plan(_), Err(_)) => {}
+            (Purpose::Frames(track), result) => {
+                let has_new_frames = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
+                self.engine.handle_frames(has_new_frames, now);
+            }
+            (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
+            (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
+        }
+    }
+
+    pub(super) fn fetch(&mut self, fetch: Fetch) {
+        match fetch {
+            Fetch::Plan { from, request } => {
+                self.request(Purpose::Plan(request.digest), from, request.target(), None)
+            }
+            Fetch::Frames { from, track, first } => {
+                let path = format!("/tracks/{track}?from={first}&once");
+                self.request(Purpose::Frames(track), from, path, None);
+            }
+        }
+    }
+
+    pub(super) fn propose(&mut self, leader: SocketAddr, format: ProposalFormat, bytes: Vec<u8>) {
+        self.request(Purpose::Proposal, leader, format.path().into(), Some(bytes));
+    }
+
+    /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.
+    pub(super) fn report_copies(&mut self) {
+        let me = self.engine.node().config();
+        let queue = self.engine.node().plan().queue();
+        let copied = queue
+            .encoded()
+            .filter(|entry| me.standby && !entry.is_encoded_by(me.node));
+        let copied: Vec<SharedEntry> = copied.cloned().collect();
+        self.copies.reported.retain(|encoding, _| {
+            queue
+                .by_encoding(*encoding)
+                .is_some_and(|entry| entry.packets.is_some())
+        });
+        for entry in copied {
+            self.report_copy(&entry);
+        }
+    }
+
+    fn request(&mut self, purpose: Purpose, addr: SocketAddr, path: String, body: Option<Vec<u8>>) {
+        self.copies.next_key += 1;
+        let key = self.copies.next_key;
+        self.copies.pending.insert(key, purpose);
+        self.emit(Output::Fetch(Job {
+            key,
+            addr,
+            path,
+            body,
+            limit_bytes: match purpose {
+                Purpose::Plan(_) => MAX_PLAN_BYTES,
+                Purpose::Frames(_) => MAX_FRAMES_BYTES,
+                Purpose::Proposal => 1 << 10,
+            },
+            timeout: REQUEST_TIMEOUT,
+        }));
+    }
+
+    fn count_refusal(&mut self, error: &FetchError) {
+        let copies = &mut self.copies;
+        copies.refusals = copies.refusals.saturating_add(1);
+        if copies.refusals == REFUSALS_BEFORE_WARNING
+            && !std::mem::replace(&mut copies.reported_refusal, true)
+        {
+            self.warn(format!(
+                "cannot add your music to the queue yet: {}. Retrying; at the latest, it plays when the current music ends",
+                sanitize(error.why())
+            ));
+        }
+    }
+
+    /// Stores the frames of a response. Returns whether any of them was new.
+    fn keep_blocks(&mut self, track: TrackId, bytes: &[u8]) -> bool {
+        let mut rest = bytes;
+        let mut has_new_frames = false;
+        while !rest.is_empty() {
+            let block = match Block::parse(rest) {
+                Ok((block, after)) if block.track == track => {
+                    rest = after;
+                    block
+                }
+                Ok(_) => {
+                    self.engine.count_rejected("block_of_another_track");
+                    return has_new_frames;
+                }
+                Err(error) => {
+                    self.engine.count_rejected(error.reason());
+                    self.detail(error.to_string());
+                    return has_new_frames;
+                }
+            };
+            for (k, packet) in (block.first..).zip(&block.packets) {
+                match self.frames.keep(track, k, packet) {
+                    Kept::New => has_new_frames = true,
+                    Kept::Full => {
+                        self.report_full();
+                        return has_new_frames;
+                    }
+                    Kept::Known | Kept::Refused(_) => {}
+                }
+            }
+        }
+        has_new_frames
+    }
+
+    fn report_full(&mut self) {
+        if !std::mem::replace(&mut self.copies.reported_full, true) {
+            let text = format!(
+                "the cache is full at {} MiB: this computer cannot copy the rest of the music, or play it if the sender \
+                 drops out (raise --cache)",
+                self.frames.budget_bytes() >> 20
+            );
+            self.warn(text);
+        }
+    }
+
+    /// Reports a copy that has grown. A complete copy is first checked against its hash, however its frames arrived.
+    fn report_copy(&mut self, entry: &Entry) {
+        let encoding = entry.encoding;
+        let frames = entry.frames();
+        let held = self.frames.held(encoding);
+        if self.copies.reported.get(&encoding) == Some(&(held, frames)) {
+            return;
+        }
+        let complete = frames.is_some_and(|frames| held >= frames);
+        if let Some(finished) = entry.finished().filter(|finished| held >= finished.frames)
+            && !self.frames.verify(encoding, finished.frames, finished.hash)
+        {
+            self.engine.count_rejected("track_digest");
+            return self.warn("the copy of a song is damaged; copying it again");
+        }
+        self.copies.reported.insert(encoding, (held, frames));
+        self.notify(Notice::Replica {
+            track: entry.id.into(),
+            held,
+            total: frames.unwrap_or(self.frames.end(encoding)),
+            complete,
+            bytes: self.frames.bytes(encoding),
+        });
+    }
+
+    /// The percentage of the upcoming encoded music that this node holds. Its own encodings count as held.
+    pub(crate) fn replica_percent(&self) -> u8 {
+        let node = self.engine.node();
+        let plan = self.engine.node().plan();
+        let mut held = 0;
+        let mut total = 0;
+        for entry in plan
+            .queue()
+            .encoded()
+            .filter(|entry| plan.is_to_come(entry.id, node.play_position()))
+        {
+            let frames = entry
+                .frames()
+                .unwrap_or_else(|| self.frames.end(entry.encoding))
+                .max(1);
+            total += frames;
+            held += if entry.is_encoded_by(node.config().node) {
+                frames
+            } else {
+                self.frames.held(entry.encoding).min(frames)
+            };
+        }
+        (held * 100)
+            .checked_div(total)
+            .map_or(0, |percent| percent as u8)
+    }
+}

@@ -1,0 +1,169 @@
+//! Transfer of long lists into the queue, one proposal at a time.
+//!
+//! A waiting song is stored as just its id in the library, so a list can be as long as the library. Each part is added once the previous
+//! part appears in the queue. A short list thus never waits behind a long one, and adding stops if users clear the queue.
+
+use std::collections::VecDeque;
+
+use super::streams::Stream;
+use super::undo;
+use crate::features::station::member::Member;
+use crate::sources::encoder::Encoding;
+use lanradio_catalog::{Song, SongId};
+use lanradio_core::station::queue::{
+    EntryId, Label, MAX_PROPOSED, Place, SharedEntry, SourceId, Turn,
+};
+use lanradio_core::station::supplier::NewSong;
+use lanradio_media::opus::EncoderConfig;
+
+/// A song that waits to be added.
+pub(super) struct Addition {
+    pub(super) id: EntryId,
+    pub(super) place: Place,
+    pub(super) turn: Turn,
+    pub(super) origin: Origin,
+}
+
+/// Where a song to add comes from.
+pub(super) enum Origin {
+    /// A user has chosen it from the library.
+    Picked(SongId),
+    /// It has appeared in a folder of this node's list.
+    Listed(SongId),
+    /// A user has chosen a stream.
+    Address(Box<Stream>),
+    /// It was removed from the queue.
+    Restored(SharedEntry),
+}
+
+/// The lists that are on their way into the queue.
+#[derive(Default)]
+pub(super) struct Batches(Vec<Batch>);
+
+struct Batch {
+    rest: VecDeque<Addition>,
+    /// The songs that have been proposed, and have yet to appear in the queue.
+    part: Vec<EntryId>,
+    /// The last song of the previous part.
+    previous: Option<EntryId>,
+}
+
+impl Batches {
+    pub(super) fn push(&mut self, songs: impl IntoIterator<Item = Addition>) {
+        self.0.push(Batch {
+            rest: songs.into_iter().collect(),
+            part: Vec::new(),
+            previous: None,
+        });
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The number of songs that have yet to appear in the queue.
+    pub(super) fn songs(&self) -> usize {
+        let lengths = self
+            .0
+            .iter()
+            .map(|batch| batch.rest.len() + batch.part.len());
+        lengths.sum()
+    }
+
+    /// Whether some songs have yet to be handed to the node.
+    pub(super) fn has_more(&self) -> bool {
+        self.0.iter().any(|batch| !batch.rest.is_empty())
+    }
+
+    /// Adds the parts that are due.
+    pub(super) fn advance(&mut self, member: &mut Member, encoding: Encoding) {
+        self.0.retain_mut(|batch| batch.advance(member, encoding));
+    }
+}
+
+impl Batch {
+    /// Adds the next part if it is due. Returns false when the batch is finished.
+    fn advance(&mut self, member: &mut Member, encoding: Encoding) -> bool {
+        let engine = &mut member.engine;
+        if let Some(&last) = self.part.last() {
+            let queue = engine.node().plan().queue();
+            if !queue.knows(last) {
+                return engine.node().supplies(last); // otherwise the station was stopped
+            }
+            if queue.has_dropped(last) {
+                return false;
+            }
+            if self
+                .previous
+                .is_some_and(|previous| queue.has_dropped(previous))
+            {
+                // The queue was cleared while this part was on its way.
+                for song in &self.part {
+                    engine.withdraw_song(*song);
+                }
+                return false;
+            }
+            self.previous = Some(last);
+            self.part.clear();
+        }
+        for song in self.rest.drain(..MAX_PROPOSED.min(self.rest.len())) {
+            let id = song.id;
+            // Another node may have had the same request.
+            if member.engine.node().plan().queue().knows(id) || add(song, member, encoding) {
+                self.part.push(id);
+            }
+        }
+        !self.part.is_empty() || !self.rest.is_empty()
+    }
+}
+
+/// The label that users see for a song of the library.
+pub(super) fn label_of(song: Song<'_>) -> Label {
+    Label {
+        album: song.album().into(),
+        expected_frames: song.frames(),
+        ..Label::new(song.title(), song.artist())
+    }
+}
+
+/// Encodes the settings that change the sound as a number. The command line's defaults give 0, so their source ids match those of earlier
+/// releases.
+pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
+    let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
+    u64::from(bitrate) << 1 | u64::from(!levels)
+}
+
+/// Adds one song to the queue. Returns false if it has left the library meanwhile.
+fn add(song: Addition, member: &mut Member, encoding: Encoding) -> bool {
+    let Addition {
+        id,
+        place,
+        turn,
+        origin,
+    } = song;
+    let is_listed = matches!(origin, Origin::Listed(_));
+    let (source, label) = match origin {
+        Origin::Restored(entry) => return undo::restore(&entry, turn, place, member),
+        Origin::Address(stream) => {
+            member.files.insert(id, stream.item);
+            (stream.source, stream.label)
+        }
+        Origin::Picked(song) | Origin::Listed(song) => {
+            let catalog = member.site_library.catalog();
+            let Some(song) = catalog.song(song) else {
+                return false;
+            };
+            let source = SourceId(song.source()).changed_by(deviation(encoding));
+            (source, label_of(song))
+        }
+    };
+    member.engine.add_song(&NewSong {
+        id,
+        source: Some(source),
+        is_listed,
+        turn,
+        place,
+        label,
+    });
+    true
+}

@@ -1,0 +1,460 @@
+//! The acceptance of requests to play from the library, to undo and to withdraw a wish, and of guests' uploads.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::MusicSource;
+use super::batches::{Addition, Origin, label_of};
+use super::choices::{additions, first_place, origins_of, stream_of};
+use super::opening::Opening;
+use super::pending::{Accepted, Step, Swap};
+use super::replacing::Replacing;
+use super::reverting::Reverting;
+use super::undo;
+use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air};
+use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
+use crate::api::request::{Call, Done};
+use crate::features::library::request::{Enqueue, Enqueued, PickCall, When, Withdraw};
+use crate::features::station::member::Member;
+use crate::features::station::request::{AddUpload, StationCall};
+use crate::sources::encoder::Encoder;
+use crate::sources::radio::Reach;
+use crate::sources::upload::uploads::{self, Kind};
+use lanradio_core::resume::Stop;
+use lanradio_core::site::Saved;
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{
+    EntryId, Label, MAX_ENTRIES, Place, Replacement, RequestSeeds, SourceId, Turn,
+};
+use lanradio_core::station::random::Random;
+use lanradio_wire::control::{EndReason, State};
+use lanradio_wire::time::Instant;
+
+/// The maximum number of pending requests.
+const MAX_WAITING: usize = 64;
+/// How long a request is held back while the node is not ready for it. After that it is handled with what the node knows.
+const MAX_HOLD: Duration = Duration::from_secs(3);
+
+/// The site's settings and this node's flags that apply to a request.
+pub(crate) struct Terms {
+    pub(crate) saved: Arc<Saved>,
+    /// How many songs one guest may have waiting in the queue.
+    pub(crate) wish_limit: u16,
+    /// The site's record of how the station's music was stopped.
+    pub(crate) stop: Option<Stop>,
+    pub(crate) reach: Reach,
+}
+
+/// The state of the requests before they are accepted.
+#[derive(Default)]
+pub(super) struct Requests {
+    /// The address that is being opened.
+    opening: Option<Opening>,
+    /// The request that waits for it, and any repetitions of that request.
+    awaiting_address: Vec<Request>,
+    /// The address that has opened, until its song is due to be encoded.
+    opened: Option<Opening>,
+    /// The requests for which the node is not ready, each with the time of its arrival.
+    held: Vec<(Request, Instant)>,
+    /// The number and the result of the latest undo, so that a repetition does not undo another edit.
+    last_undo: Option<(u64, Enqueued)>,
+}
+
+enum Request {
+    Pick(PickCall, Terms),
+    /// A guest's request to upload or the upload itself, and the recorded stop.
+    Upload(StationCall, Option<Stop>),
+}
+
+impl Request {
+    /// Whether it depends on what is in the queue. A node that is not a standby has to fetch that first.
+    fn needs_queue(&self) -> bool {
+        match self {
+            Request::Pick(PickCall::Enqueue(call), _) => {
+                call.request.guest.is_some() || self.replaces()
+            }
+            Request::Pick(PickCall::Undo(_) | PickCall::Withdraw(_), _) | Request::Upload(..) => {
+                true
+            }
+        }
+    }
+
+    fn replaces(&self) -> bool {
+        matches!(self, Request::Pick(PickCall::Enqueue(call), _) if call.request.when == When::Replace)
+    }
+
+    fn refuse(self, error: RequestError) {
+        match self {
+            Request::Pick(call, _) => call.refuse(error),
+            Request::Upload(call, _) => call.refuse(error),
+        }
+    }
+}
+
+impl Requests {
+    pub(super) fn is_empty(&self) -> bool {
+        self.held.is_empty() && self.opening.is_none() && self.opened.is_none()
+    }
+
+    /// The encoder that has already opened this song.
+    pub(super) fn take_encoder(&mut self, song: EntryId) -> Option<Encoder> {
+        let opened = self.opened.take_if(|opened| opened.song() == song);
+        opened.map(Opening::into_encoder)
+    }
+
+    /// Gives up the address that is being opened, because of a later command.
+    pub(super) fn cancel_opening(&mut self) {
+        let why = "the music was changed while this address was opening; choose it again";
+        self.end_opening(&RequestError::new(ErrorCode::Conflict, why));
+    }
+
+    /// Gives up the address that is being opened, and refuses its requests.
+    fn end_opening(&mut self, error: &RequestError) {
+        self.opening = None;
+        for request in self.awaiting_address.drain(..) {
+            request.refuse(error.clone());
+        }
+    }
+}
+
+impl MusicSource {
+    /// Takes a request, and responds once the queue shows its effect.
+    pub(crate) fn handle_request(
+        &mut self,
+        call: PickCall,
+        terms: Terms,
+        member: &mut Member,
+        now: Instant,
+    ) {
+        self.hold(Request::Pick(call, terms), member, now);
+    }
+
+    /// Takes a guest's request to upload, or the upload itself, and passes it on if the rules for guests allow it.
+    pub(crate) fn handle_guest_upload(
+        &mut self,
+        call: StationCall,
+        stop: Option<Stop>,
+        member: &mut Member,
+        now: Instant,
+    ) {
+        self.hold(Request::Upload(call, stop), member, now);
+    }
+
+    /// Accepts or refuses the requests for which the node is ready.
+    pub(super) fn accept_requests(&mut self, member: &mut Member, now: Instant) {
+        self.advance_opening(member, now);
+        for (request, since) in std::mem::take(&mut self.requests.held) {
+            let node = member.engine.node();
+            let needs_queue = request.needs_queue() && is_on_air(node);
+            // Replacements take turns, because the history holds the queue before only one `clear`.
+            let must_wait = request.replaces() && self.pending.is_replacing();
+            // A leader that is announcing a stop would drop the new songs together with the old ones.
+            let is_ready = !must_wait
+                && node.state() != Some(State::Over(EndReason::Stopped))
+                && (!needs_queue || node.plan().has_whole_queue());
+            if needs_queue && !node.config().standby {
+                member.engine.follow_queue();
+            }
+            match request {
+                _ if !is_ready && now < since + MAX_HOLD => {
+                    self.requests.held.push((request, since))
+                }
+                Request::Pick(call, terms) => self.accept(call, &terms, member, now),
+                Request::Upload(call, stop) => accept_upload(call, stop, member, now),
+            }
+        }
+        self.is_open |= self.is_picking();
+    }
+
+    fn hold(&mut self, request: Request, member: &mut Member, now: Instant) {
+        let held = self.requests.held.len() + self.requests.awaiting_address.len();
+        if held + self.pending.len() >= MAX_WAITING {
+            return request.refuse(RequestError::TooManyCommands);
+        }
+        match self.open_address(&request, member, now) {
+            Ok(true) => self.requests.awaiting_address.push(request),
+            Ok(false) => self.requests.held.push((request, now)),
+            Err(error) => request.refuse(error),
+        }
+        self.accept_requests(member, now);
+    }
+
+    /// Starts to open the address with which a request would interrupt the music. Returns whether the request has to wait for that.
+    fn open_address(
+        &mut self,
+        request: &Request,
+        member: &Member,
+        now: Instant,
+    ) -> Result<bool, RequestError> {
+        let (enqueue, terms) = match request {
+            Request::Pick(PickCall::Enqueue(call), terms) if call.request.opens_address() => {
+                (&call.request, terms)
+            }
+            _ => return Ok(false),
+        };
+        let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
+        let node = member.engine.node();
+        let queue = node.plan().queue();
+        // An idle station has nothing to lose. Opening hours must end a pause even if only the fallback can play.
+        let is_at_stake = is_on_air(node) && !(self.encoding.has_fallback && queue.is_paused());
+        let song = EntryId::sequence(seeds.ids).next();
+        if song == self.requests.opening.as_ref().map(Opening::song) {
+            return Ok(true);
+        }
+        if !is_at_stake || song == self.requests.opened.as_ref().map(Opening::song) {
+            return Ok(false);
+        }
+        let stream = stream_of(&enqueue.choice, &terms.saved, terms.reach)?;
+        let (Some(song), Some(stream)) = (song.filter(|song| !queue.knows(*song)), stream) else {
+            return Ok(false);
+        };
+        let opening = Opening::start(song, stream.item, self.encoding, &*self.workers, node, now)?;
+        self.requests.cancel_opening();
+        self.requests.opening = Some(opening);
+        Ok(true)
+    }
+
+    /// Releases the requests whose address has opened, or refuses them if it has failed.
+    fn advance_opening(&mut self, member: &mut Member, now: Instant) {
+        let requests = &mut self.requests;
+        if requests.held.is_empty() && self.pending.is_empty() {
+            // Its request is over, and has not needed the connection.
+            requests.opened = None;
+        }
+        let Some(opening) = &mut requests.opening else {
+            return;
+        };
+        match opening.poll_result(now) {
+            _ if self.is_leaving => {
+                let why = "this computer is leaving its station; try again";
+                requests.end_opening(&RequestError::System(why.into()));
+            }
+            _ if opening.is_overtaken(member.engine.node()) => requests.cancel_opening(),
+            None => {}
+            Some(Ok(())) => {
+                requests.opened = requests.opening.take();
+                let released = requests.awaiting_address.drain(..);
+                requests.held.extend(released.map(|request| (request, now)));
+            }
+            Some(Err(why)) => {
+                self.radio_outage = opening.outage();
+                member.warn(why.clone());
+                requests.end_opening(&RequestError::Invalid(why));
+            }
+        }
+    }
+
+    fn accept(&mut self, call: PickCall, terms: &Terms, member: &mut Member, now: Instant) {
+        let (accepted, reply) = match call {
+            PickCall::Enqueue(Call { request, reply }) => {
+                (self.enqueue(&request, terms, member, now), reply)
+            }
+            PickCall::Undo(Call { request, reply }) => (self.undo(request.number, member), reply),
+            PickCall::Withdraw(Call { request, reply }) => {
+                (withdraw(request, member), reply.map(|_| Done::PLAIN))
+            }
+        };
+        match accepted {
+            Ok(accepted) => {
+                self.pending.push(accepted, reply, now);
+                self.batches.advance(member, self.encoding);
+            }
+            Err(error) => reply.refuse(error),
+        }
+    }
+
+    fn enqueue(
+        &mut self,
+        enqueue: &Enqueue,
+        terms: &Terms,
+        member: &mut Member,
+        now: Instant,
+    ) -> Result<Accepted, RequestError> {
+        let node = member.engine.node();
+        let when = enqueue.guest.map_or(enqueue.when, |_| When::Wish);
+        let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
+        let (mut origins, mut skipped) = origins_of(enqueue, &terms.saved, terms.reach, member)?;
+        if let Some(order) = seeds.order {
+            Random::new(order).shuffle(&mut origins);
+        }
+        origins.truncate(enqueue.guest.map_or(MAX_ENTRIES, |_| 1));
+        let marked = |id: EntryId| match when {
+            When::Wish => id.wished_by(enqueue.guest.map_or(0, guest_tag)),
+            _ => id,
+        };
+        let mut ids = Vec::from_iter(EntryId::sequence(seeds.ids).take(origins.len()).map(marked));
+        let first = *ids.first().ok_or(RequestError::Unavailable)?;
+        let (source, label) = describe(&origins[0], member);
+        let step = match (enqueue.guest, when) {
+            (Some(_), _) => {
+                let wish = Wish {
+                    id: first,
+                    source,
+                    limit: terms.wish_limit,
+                };
+                if !node.plan().queue().knows(first) {
+                    admit_guest(Place::Next, terms.stop, member, now)?;
+                }
+                wish.check(node)?;
+                Step::CheckWish(wish)
+            }
+            (None, When::Now | When::Replace) => Step::Play(seeds.command),
+            (None, _) => Step::Answer,
+        };
+        if !node.plan().queue().knows(first) {
+            let cleared = (when == When::Replace).then(|| node.plan().queue().upcoming().skip(1));
+            ids.truncate(self.room(node, cleared.map_or(0, Iterator::count))?);
+            skipped += origins.len() - ids.len();
+            if enqueue.interrupts() {
+                self.requests.cancel_opening();
+            }
+        }
+        let turn = if enqueue.repeat && when != When::Wish {
+            Turn::Looped
+        } else {
+            Turn::Once
+        };
+        let songs = additions(&ids, origins, first_place(when, node), turn, node);
+        let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
+        if when == When::Replace {
+            let replacement = Replacement {
+                seed: seeds.ids,
+                songs: songs.len(),
+                keeps_wishes: enqueue.keep_wishes,
+            };
+            let replacing =
+                Replacing::start(enqueue.number, replacement, songs, &mut member.engine, now);
+            accepted.swap = Some(Swap::Replacing(replacing));
+        } else {
+            self.batches.push(songs);
+        }
+        Ok(accepted)
+    }
+
+    fn undo(&mut self, number: u64, member: &mut Member) -> Result<Accepted, RequestError> {
+        let accepted = match &self.requests.last_undo {
+            Some((last, result)) if *last == number || self.pending.has_undo() => {
+                Accepted::new(result.clone(), Step::Answer)
+            }
+            _ => {
+                let accepted = self.undo_latest(member)?;
+                self.requests.last_undo = Some((number, accepted.result.clone()));
+                accepted
+            }
+        };
+        Ok(Accepted {
+            is_undo: true,
+            ..accepted
+        })
+    }
+
+    fn undo_latest(&mut self, member: &mut Member) -> Result<Accepted, RequestError> {
+        let node = member.engine.node();
+        let (reverting, mut songs, mut skipped, leaving) = match node.history().latest_replacement()
+        {
+            Some((replacement, former)) => {
+                let (reverting, songs, skipped) = Reverting::new(*replacement, former, member);
+                (
+                    Some(reverting),
+                    songs,
+                    skipped,
+                    replacement.songs_in(node.plan().queue()).len(),
+                )
+            }
+            None => {
+                let (songs, skipped) = removed_songs(member).ok_or(RequestError::NothingToUndo)?;
+                (None, songs, skipped, 0)
+            }
+        };
+        // The songs that leave make room only after the first one has returned.
+        let room = self.room(node, 0)? + leaving;
+        skipped += songs.split_off(room.min(songs.len())).len();
+        // Consume the edit even if none of its songs can be restored, so that it does not block the earlier edits.
+        member.engine.begin_undo();
+        if songs.is_empty() && skipped > 0 {
+            return Err(RequestError::Unavailable);
+        }
+        let first = songs.first().map(|song| describe(&song.origin, member).1);
+        let ids = songs.iter().map(|song| song.id).collect();
+        let mut accepted = Accepted::new(
+            enqueued(ids, skipped, &first.unwrap_or_default()),
+            Step::Answer,
+        );
+        self.batches.push(songs);
+        if let Some(mut reverting) = reverting {
+            accepted.step = Step::Play(reverting.command_number());
+            accepted.swap = Some(Swap::Reverting(reverting));
+        }
+        Ok(accepted)
+    }
+
+    /// How many more songs fit in the queue once `cleared` songs have left it. Fails if none do.
+    fn room(&self, node: &Node, cleared: usize) -> Result<usize, RequestError> {
+        match (node.plan().room() + cleared).saturating_sub(self.batches.songs()) {
+            0 => Err(RequestError::QueueFull(node.plan().queue().len())),
+            room => Ok(room),
+        }
+    }
+}
+
+/// A guest's upload goes to the end of the queue, and is marked there.
+fn accept_upload(mut call: StationCall, stop: Option<Stop>, member: &mut Member, now: Instant) {
+    if let Err(error) = admit_guest(Place::End, stop, member, now) {
+        return call.refuse(error);
+    }
+    if let StationCall::AddUpload(Call {
+        request: AddUpload(upload),
+        ..
+    }) = &mut call
+    {
+        upload.place = uploads::Place::Queue(Place::End);
+        upload.kind = Kind::FromGuest;
+    }
+    member.handle_request(call, now);
+}
+
+fn withdraw(request: Withdraw, member: &mut Member) -> Result<Accepted, RequestError> {
+    let wish = wishes::withdrawn(request, member.engine.node())?;
+    member.engine.withdraw_song(wish);
+    Ok(Accepted::new(Enqueued::default(), Step::AwaitRemoval(wish)))
+}
+
+/// The songs of the latest `clear` or `remove`, and the number of those that cannot return.
+fn removed_songs(member: &Member) -> Option<(Vec<Addition>, usize)> {
+    let node = member.engine.node();
+    let catalog = member.site_library.catalog();
+    let (songs, skipped) = node.history().latest(node.plan().queue(), |entry| {
+        undo::can_restore(entry, &catalog, member)
+    })?;
+    let songs = songs.into_iter().map(|song| Addition {
+        id: song.entry.id.restored(),
+        place: song.place,
+        turn: song.turn,
+        origin: Origin::Restored(song.entry),
+    });
+    Some((songs.collect(), skipped))
+}
+
+/// The source and the label that a song will have in the queue.
+fn describe(origin: &Origin, member: &Member) -> (Option<SourceId>, Label) {
+    match origin {
+        Origin::Picked(song) | Origin::Listed(song) => {
+            let catalog = member.site_library.catalog();
+            let song = catalog.song(*song);
+            let source = song.map(|song| SourceId(song.source()));
+            (source, song.map(label_of).unwrap_or_default())
+        }
+        Origin::Address(stream) => (Some(stream.source), stream.label.clone()),
+        Origin::Restored(entry) => (entry.source, entry.label.clone()),
+    }
+}
+
+fn enqueued(ids: Vec<EntryId>, skipped: usize, first: &Label) -> Enqueued {
+    Enqueued {
+        ids,
+        skipped,
+        title: first.title.to_string(),
+        artist: first.artist.to_string(),
+    }
+}

@@ -1,0 +1,241 @@
+//! Review of the queue against the library. It adopts the picks of owners that are gone, and marks this node's songs as missing or
+//! available.
+//!
+//! A review runs only after an owner has gone or the library has changed, and checks a part of the queue in each turn.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::streams::Stream;
+use crate::features::station::member::{Member, is_available};
+use crate::sources::item::Item;
+use crate::sources::radio::Reach;
+use lanradio_catalog::Catalog;
+use lanradio_core::doubling_delay::DoublingDelay;
+use lanradio_core::site::Saved;
+use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{NodeId, Term};
+
+/// The number of entries that one step checks.
+const STEP_ENTRIES: usize = 1_000;
+/// A follower waits this long for each node that ranks before it, so that usually only the leader adopts.
+const ADOPTION_DELAY: Duration = Duration::from_millis(300);
+/// The maximum number of nodes that a follower waits for.
+const MAX_RANK: usize = 4;
+/// The shortest and the longest pause before repeating a review that has changed something, in case its proposal was lost or refused.
+const REPEAT_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(60)];
+/// The number of reviews that follow a change. The first may run before the change appears in the queue.
+const REPETITIONS: u8 = 3;
+
+/// The state of the review.
+pub(super) struct Review {
+    /// The state that triggered the latest review.
+    cause: Cause,
+    /// The saved radios that this node may connect to.
+    radios: BTreeMap<SourceId, Item>,
+    /// The radios that this node has just offered to adopt.
+    pub(super) adopted_radios: Vec<EntryId>,
+    /// This node has marked a song as missing because the library could not supply it.
+    has_marked: bool,
+    /// When the next review begins.
+    due_at: Option<Instant>,
+    repetitions: u8,
+    pause: DoublingDelay,
+    pass: Option<Pass>,
+}
+
+#[derive(Default, PartialEq, Eq)]
+struct Cause {
+    term: Option<Term>,
+    absent: Vec<NodeId>,
+    library: u64,
+}
+
+/// A review goes from the cursor to the end of the queue, and then from its start to the cursor.
+#[derive(Clone, Copy)]
+struct Pass {
+    after: Option<EntryId>,
+    cursor: Option<EntryId>,
+    has_wrapped: bool,
+}
+
+impl Default for Review {
+    fn default() -> Review {
+        Review {
+            cause: Cause::default(),
+            radios: BTreeMap::new(),
+            adopted_radios: Vec::new(),
+            has_marked: false,
+            due_at: None,
+            repetitions: 0,
+            pause: DoublingDelay::new(REPEAT_PAUSES[0], REPEAT_PAUSES[1]),
+            pass: None,
+        }
+    }
+}
+
+impl Review {
+    pub(super) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
+        let streams = saved
+            .radios
+            .iter()
+            .filter_map(|radio| Stream::new(&radio.address, Some(&radio.name), reach).ok());
+        let radios = streams.map(|stream| (stream.source, stream.item)).collect();
+        if self.radios != radios {
+            self.radios = radios;
+            self.cause = Cause::default();
+        }
+    }
+
+    /// Records that a song of the library has been marked as missing. It is retried soon if the library lists it as available.
+    pub(super) fn handle_missing(&mut self) {
+        self.has_marked = true;
+        self.repetitions = REPETITIONS;
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        self.pass.is_some()
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.due_at.filter(|_| self.pass.is_none())
+    }
+
+    /// Starts or continues a review if one is due. Call this in every turn.
+    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
+        self.schedule_on_change(member, now);
+        if self.pass.is_none() && self.due_at.take_if(|at| now >= *at).is_some() {
+            self.begin(member);
+        }
+        if let Some(pass) = self.pass
+            && member.engine.node().has_room_for_updates()
+        {
+            self.pass = self.step(pass, member);
+        }
+        if self.repetitions > 0 && self.pass.is_none() && self.due_at.is_none() {
+            self.repetitions -= 1;
+            self.due_at = Some(now + self.pause.advance());
+        }
+    }
+
+    fn schedule_on_change(&mut self, member: &Member, now: Instant) {
+        let node = member.engine.node();
+        let rank = node.standby_rank();
+        let cause = Cause {
+            term: node
+                .followed_term()
+                .filter(|_| node.plan().has_whole_queue()),
+            absent: node
+                .absent_pick_owners()
+                .filter(|_| rank.is_some())
+                .collect(),
+            library: member.site_library.revision(),
+        };
+        if cause == self.cause {
+            return;
+        }
+        let mut owners = node.plan().queue().pick_owners();
+        let is_concerned = !cause.absent.is_empty()
+            || self.has_marked
+            || owners.any(|owner| owner == node.config().node);
+        let rank = rank.filter(|_| !cause.absent.is_empty()).unwrap_or(0);
+        let due_at = now + ADOPTION_DELAY * rank.min(MAX_RANK) as u32;
+        // The library changes often while it is scanned, which must neither restart nor postpone a review.
+        if (cause.term, &cause.absent) != (self.cause.term, &self.cause.absent) {
+            self.pass = None;
+            self.due_at = None;
+        }
+        self.due_at = (is_concerned && cause.term.is_some())
+            .then(|| self.due_at.map_or(due_at, |at| at.min(due_at)));
+        self.cause = cause;
+        self.pause.reset();
+    }
+
+    /// Starts a pass, after first checking the songs that are on air or next.
+    fn begin(&mut self, member: &mut Member) {
+        let node = member.engine.node();
+        let plan = node.plan();
+        let cursor = node.plan().queue().state().cursor.entry();
+        let scheduled = plan.scheduled(node.play_position());
+        let first = scheduled.chain(cursor.and_then(|id| plan.queue().get(id)));
+        let first: Vec<SharedEntry> = first.cloned().collect();
+        self.check(&first, member);
+        self.pass = Some(Pass {
+            after: cursor,
+            cursor,
+            has_wrapped: cursor.is_none(),
+        });
+    }
+
+    /// Checks the next entries. Returns the rest of the pass, or `None` if it is complete.
+    fn step(&mut self, pass: Pass, member: &mut Member) -> Option<Pass> {
+        let entries = member
+            .engine
+            .node()
+            .plan()
+            .queue()
+            .entries_after(pass.after);
+        let entries = entries.take_while(|entry| Some(entry.id) != pass.cursor);
+        let entries: Vec<SharedEntry> = entries.take(STEP_ENTRIES).cloned().collect();
+        self.check(&entries, member);
+        let after = entries.get(STEP_ENTRIES - 1).map(|last| last.id);
+        (after.is_some() || !pass.has_wrapped).then_some(Pass {
+            after,
+            has_wrapped: pass.has_wrapped || after.is_none(),
+            ..pass
+        })
+    }
+
+    fn check(&mut self, entries: &[SharedEntry], member: &mut Member) {
+        let catalog = member.site_library.catalog();
+        let me = member.engine.node().config().node;
+        for entry in entries {
+            let has_changed = if entry.owner == me {
+                self.mark(entry, &catalog, member)
+            } else {
+                self.adopt(entry, &catalog, member)
+            };
+            if has_changed {
+                self.repetitions = REPETITIONS;
+            }
+        }
+    }
+
+    /// Returns whether this node offers to adopt the entry.
+    fn adopt(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
+        if !entry.is_pick() || !self.cause.absent.contains(&entry.owner) {
+            return false;
+        }
+        let radio = entry.source.and_then(|source| self.radios.get(&source));
+        match radio {
+            Some(radio) => {
+                member.files.insert(entry.id, radio.clone());
+                self.adopted_radios.push(entry.id);
+            }
+            None if is_available(catalog, entry) => {}
+            None => return false,
+        }
+        // Packets that a resident lends remain valid, so they are kept too.
+        let keeps_packets = radio.is_none()
+            && (member.holds_all_of(entry) || member.engine.node().is_present(entry.supplier()));
+        member.engine.adopt_pick(entry.id, keeps_packets);
+        true
+    }
+
+    /// Corrects the missing flag of one of this node's songs. Returns whether it was wrong.
+    fn mark(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
+        let is_looked_up = entry.source.is_some() && member.given_item(entry.id).is_none();
+        let engine = &mut member.engine;
+        // A leader of an earlier release drops a missing song, so with such a leader the song stays unmarked until its turn.
+        let is_wrong = is_looked_up
+            && entry.packets.is_none()
+            && !engine.node().plan().is_released()
+            && entry.is_missing == is_available(catalog, entry);
+        if is_wrong {
+            engine.set_song_missing(entry.id, !entry.is_missing);
+            self.has_marked = true;
+        }
+        is_wrong
+    }
+}

@@ -1,0 +1,69 @@
+//! The command with which a guest takes a wish back.
+
+use crate::api::code::ErrorCode;
+use crate::api::command::{Command, Context, Group, commands};
+use crate::api::error::RequestError;
+use crate::api::http::response::HttpResult;
+use crate::api::request::Done;
+use crate::features::library::request::{WITHDRAW_PATH, Withdraw, WithdrawAt, WithdrawBody};
+use crate::features::site::routes::station_name;
+use crate::features::station::songs::track_id;
+use lanradio_core::station::queue::EntryId;
+
+commands! {
+    Group::ORDINARY;
+    WITHDRAW_PATH => WithdrawBody,
+}
+
+impl Command for WithdrawBody {
+    type Request = Withdraw;
+    type Response = Done;
+
+    async fn handle(self, cx: Context<Withdraw>) -> HttpResult<Done> {
+        let withdraw = to_request(&self)?;
+        let Some(station) = cx.station.clone().map(station_name) else {
+            return cx.send(withdraw).await;
+        };
+        match cx.client.call(WithdrawAt { station, withdraw }).await {
+            Err(RequestError::InvalidAtOlderNode(_)) => Err(RequestError::new(
+                ErrorCode::OutdatedNode,
+                "that station's computer runs an older lanradio that cannot withdraw wishes; ask the staff to remove the song",
+            )),
+            response => response.map(|_| Done::PLAIN),
+        }
+    }
+}
+
+fn to_request(given: &WithdrawBody) -> HttpResult<Withdraw> {
+    let song = given.song.as_deref().and_then(track_id).ok_or_else(|| {
+        RequestError::Invalid(
+            "withdraw needs a wish: set song to its id from GET /api/v1/queue".into(),
+        )
+    })?;
+    Ok(Withdraw {
+        song: EntryId(song.0),
+        guest: given.guest,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(body: &str) -> HttpResult<Withdraw> {
+        to_request(&serde_json::from_str(body).unwrap())
+    }
+
+    #[test]
+    fn forwarded_withdrawal_arrives_unchanged_and_needs_a_song() {
+        let withdraw = Withdraw {
+            song: EntryId([9; 16]).wished_by(3),
+            guest: Some(3),
+        };
+        assert_eq!(parse(&withdraw.to_json().to_string()), Ok(withdraw));
+        for body in ["{}", r#"{"song":"9"}"#] {
+            let why = parse(body).unwrap_err().to_string();
+            assert!(why.contains("needs a wish"), "{why}");
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! The timetable's part in the site's rooms and stations: temporary moves, the stations that rules need, the next sound, and the test sound.
+
+use std::time::Duration;
+
+use super::{Context, TimetableService};
+use crate::api::error::RequestError;
+use crate::api::request::Call;
+use crate::features::site::request::TestSound;
+use lanradio_core::site::{Site, WayBack};
+use lanradio_timetable::clock::SiteTime;
+use lanradio_timetable::{Action, Edge, Rule, states};
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::time::Instant;
+
+/// The built-in sound with which a loudspeaker is tested.
+const TEST_SOUND: &str = "chime";
+
+impl TimetableService {
+    /// The way back for a room that is moved temporarily now; `None` if it leaves no opening hours.
+    ///
+    /// # Errors
+    /// If there is no such room, or this node is a host, which has no clock.
+    pub(crate) fn way_back(
+        &mut self,
+        room: &str,
+        site: &Site,
+        now: Instant,
+    ) -> Result<Option<WayBack>, RequestError> {
+        if self.config.is_host {
+            return Err(RequestError::NoTimetable);
+        }
+        self.read_table(site);
+        let view = site.view();
+        let home = view.find_room(room)?.main().home.as_deref();
+        let time = self.trusted_time(now);
+        Ok(home.and_then(|home| states::way_back(&self.table, site.document(), home, time)))
+    }
+
+    /// Whether the music of a station has a start or an end to come.
+    pub(crate) fn has_opening_hours(&self, station: &str, now: Instant) -> bool {
+        states::has_opening_hours(&self.table, station, self.trusted_time(now))
+    }
+
+    /// Whether any rule names this station, even a disabled one.
+    pub(crate) fn names_station(&self, station: &str) -> bool {
+        let mut named = self
+            .table
+            .rules
+            .iter()
+            .filter_map(|rule| rule.station.as_deref());
+        named.any(|name| is_same_name(name, station))
+    }
+
+    /// Whether this node sounds an alarm, or is about to.
+    pub(crate) fn is_alert(&self) -> bool {
+        self.alarm.is_alert()
+    }
+
+    /// When a rule next makes this room sound, if that is `within` this time. At volume 0, only a rule for the volume can.
+    pub(crate) fn next_sound(
+        &self,
+        site: &Site,
+        within: Duration,
+        now: Instant,
+    ) -> Option<Instant> {
+        let time = self.clock.time().filter(SiteTime::is_trusted)?;
+        let room = site.presence();
+        let speaker = room.speaker.filter(|speaker| !speaker.volume.is_muted)?;
+        let is_turned_down = speaker.volume.percent == 0;
+        let view = site.view();
+        let own = view.find_room(&speaker.id.to_string()).ok();
+        let home = own.and_then(|own| own.main().home.as_deref());
+        let matters = |rule: &Rule| {
+            let addresses = |station| rule.addresses(&room.name, speaker.id, station);
+            // A room that was moved temporarily returns when its home's music starts.
+            let returns = matches!(rule.action, Action::Play { .. }) && addresses(home);
+            matches!(rule.action, Action::Volume(_)) == is_turned_down
+                && (addresses(room.station.as_deref()) || returns)
+        };
+        let mut due = self
+            .table
+            .between(time.at(now), time.at(now + within), matters);
+        let next = due.find(|one| {
+            // The end of a span at volume 0 restores the volume from before.
+            let is_quiet_span = one.rule.action == Action::Volume(0);
+            (one.edge == Edge::End) == is_quiet_span
+        })?;
+        Some(time.local(next.at))
+    }
+
+    /// Plays the test sound, as soon as it is encoded.
+    pub(crate) fn handle_test_sound(&mut self, call: Call<TestSound>, cx: &Context<'_>) {
+        if self.config.is_host {
+            return call.reply.refuse(RequestError::NoTimetable);
+        }
+        match self.sounds.prepare(TEST_SOUND) {
+            Ok(()) => self.trials.handle_test_sound(call, TEST_SOUND, cx.now()),
+            Err(error) => call.reply.refuse(RequestError::System(error.to_string())),
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! Warnings about an edit of the timetable whose effect may surprise its author.
+
+use std::collections::BTreeSet;
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::situation::Situation;
+use crate::reporting::monitor::problem::list;
+use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, Times, Timetable};
+
+/// A warning about a new rule whose effect may surprise its author.
+pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
+    let hours = match rule.when.times() {
+        Times::At(at) => [at.hour(); 2],
+        Times::Span(start, end) | Times::Every(start, end, _) => [start.hour(), end.hour()],
+    };
+    // Matches `1:15` and `9:00-5:00`, but not `22:00-02:00`.
+    if hours[0] <= 12 && (1..=5).contains(&hours[1]) {
+        return Some(format!(
+            "'{}' is at night; for the afternoon, add 12 hours or write PM",
+            rule.when
+        ));
+    }
+    let (now, zone) = situation
+        .trusted_time()
+        .zip(situation.table.zone.as_ref())?;
+    let today = situation.table.day(zone.to_datetime(now).date());
+    let has_passed = today
+        .iter()
+        .any(|one| one.rule.id == rule.id && one.at <= now);
+    let is_state = rule.sound().is_none() && matches!(rule.when.times(), Times::At(_));
+    (is_state && has_passed).then(|| {
+        "its time has passed today, so it applies at once unless a later rule holds".into()
+    })
+}
+
+/// Explains why none of these rules is due within a year.
+pub(crate) fn of_idle_rules(rules: &[&Rule]) -> String {
+    let remedy = match rules.first().map(|rule| &rule.when) {
+        Some(when)
+            if when.day_type().is_some_and(DayType::is_normal) && when.days().last().is_none() =>
+        {
+            format!(
+                "it runs on normal days only, and lanradio schedule day gives its days another type; name that type, or write 'any {} {}'",
+                when.days(),
+                when.times()
+            )
+        }
+        _ => "check its dates, or assign its day type with lanradio schedule day".into(),
+    };
+    format!("this is not due within a year; {remedy}")
+}
+
+/// Warns if one of these rules is playing music, because nothing will stop it once the rule is gone.
+pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) -> Option<String> {
+    let plays = |rule: &Rule| ids.contains(&rule.id) && matches!(rule.action, Action::Play { .. });
+    let until = now.checked_add(SignedDuration::from_hours(24)).ok()?;
+    let mut seen = BTreeSet::new();
+    let mut next_events = table
+        .between(now, until, plays)
+        .filter(|one| seen.insert(one.rule.id));
+    next_events.any(|one| one.edge == Edge::End).then(|| {
+        "the rule's music continues, and no longer ends by itself; stop it with lanradio pause"
+            .into()
+    })
+}
+
+/// Names the disabled rules that were enabled by adding them again.
+pub(crate) fn of_enabled(ids: &[RuleId]) -> Option<String> {
+    let ids = Vec::from_iter(ids.iter().map(ToString::to_string));
+    list(ids.iter().map(String::as_str)).map(|ids| {
+        format!("these rules were disabled, and are enabled again: {ids}; lanradio schedule disable ID suspends one")
+    })
+}
+
+/// Warns if days of this type have no rules of their own, unless they are holidays.
+pub(crate) fn of_day_type(table: &Timetable, day_type: &DayType) -> Option<String> {
+    let has_this_type = |rule: &Rule| rule.is_enabled && rule.when.day_type() == Some(day_type);
+    let is_intended =
+        day_type.is_normal() || day_type.is_holiday() || table.rules.iter().any(has_this_type);
+    (!is_intended).then(|| {
+        format!("nothing rings on {day_type} days, except rules with a date or the type any; a rule for such days looks like '{day_type} 08:00'")
+    })
+}

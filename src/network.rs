@@ -1,9 +1,0 @@
-//! The network as every command sees it: the session with its sockets, the search for stations, and requests to other nodes.
-
-pub mod http_client;
-pub mod neighbours;
-pub(crate) mod peers;
-pub(crate) mod remembered;
-pub(crate) mod search;
-pub mod session;
-pub mod target;

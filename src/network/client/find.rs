@@ -1,0 +1,155 @@
+//! The search for a node that a short command can ask.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use crate::base::console::Console;
+use crate::network::session::Session;
+use lanradio_sys::sockets::describe_send_error;
+use lanradio_wire::at_port;
+use lanradio_wire::control::{Heartbeat, Hello, Message, State};
+use lanradio_wire::directory::Notice;
+use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::site::{Beacon, Body};
+
+/// The interval at which the query is repeated, in case it was lost.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+/// Queries sent by multicast. Where multicast works, the regular heartbeats make more unnecessary. Unicast is repeated until the timeout.
+const MULTICAST_TRIES: u32 = 2;
+
+/// The most times that the query is sent. It is repeated because datagrams get lost.
+const MAX_QUERIES: u32 = 6;
+/// The interval between queries.
+const QUERY_INTERVAL: Duration = Duration::from_millis(100);
+/// How long to wait for other nodes after the first answer.
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
+/// A node that has been running this long knows all the others, and its document is up to date.
+pub(crate) const SETTLED_MS: u64 = 2_000;
+/// The most nodes that a request is tried on.
+const MAX_TRIED: usize = 4;
+
+/// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`.
+pub(crate) fn find_leader(
+    session: &mut Session,
+    timeout: Duration,
+    console: &mut dyn Console,
+) -> Option<(Heartbeat, SocketAddr)> {
+    let hello = Hello {
+        node: session.node,
+        name: session.name.clone(),
+        founding: false,
+        station: None,
+        standing: TakeoverReadiness::default(),
+        held_to: None,
+    };
+    let start = session.now();
+    let end = start + timeout;
+    let mut retry_at = start;
+    let mut tries = 0;
+    // Discard datagrams that have queued since the last query, because they may come from a leader that is gone.
+    session
+        .system
+        .sockets
+        .wait(&session.system.waiter, Some(start));
+    session.drain(|_| {});
+    let mut answer = None;
+    while answer.is_none() && session.now() < end && !session.system.signals.stop_asked() {
+        if session.now() >= retry_at {
+            retry_at = session.now() + RETRY_INTERVAL;
+            tries += 1;
+            if tries == MULTICAST_TRIES {
+                session.send_notice(&Notice::Query); // the user may mean another station
+            }
+            if tries > MULTICAST_TRIES {
+                session.greet_leaders(&hello);
+            } else if let Err(error) = session.send_control(&Message::Hello(hello.clone())) {
+                console.warn(&format!(
+                    "cannot query the station on {}: {}",
+                    session.interface(),
+                    describe_send_error(&error)
+                ));
+            }
+        }
+        session
+            .system
+            .sockets
+            .wait(&session.system.waiter, Some(retry_at.min(end)));
+        session.drain(|datagram| {
+            if let Ok(datagram) = datagram
+                && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
+                && !matches!(beat.state, State::Over(_))
+            {
+                answer.get_or_insert((*beat, datagram.from));
+            }
+        });
+    }
+    answer
+}
+
+/// The HTTP addresses of some running nodes of the site, the best first.
+pub(crate) fn find_nodes(session: &mut Session) -> Vec<SocketAddr> {
+    let own = session.system.sockets.local_addr().ip();
+    // A host cannot answer everything, and the node that started it is about to reply too.
+    let is_enough = |_, beacon: &Beacon| beacon.presence.http_port != 0 && !beacon.presence.is_host;
+    let mut nodes = Vec::from_iter(find_beacons(session, MAX_QUERIES, is_enough));
+    // A node on this computer trusts its clients, and release 16134ff4 has no version and no list of problems. A speaker is less
+    // likely to exit than `add`.
+    nodes.sort_by_key(|(at, beacon)| {
+        Reverse((
+            !beacon.presence.is_host,
+            beacon.age_ms >= SETTLED_MS,
+            at.ip() == own,
+            !beacon.presence.version.is_empty(),
+            beacon.presence.speaker.is_some(),
+            beacon.age_ms,
+        ))
+    });
+    nodes
+        .into_iter()
+        .map(|(addr, _)| addr)
+        .filter(|addr| addr.port() != 0)
+        .take(MAX_TRIED)
+        .collect()
+}
+
+/// Queries the site up to `queries` times, and returns the beacons by their nodes' HTTP addresses. The search ends soon after a beacon
+/// that `is_enough`, which also gets its sender's IP address.
+pub(crate) fn find_beacons(
+    session: &mut Session,
+    queries: u32,
+    is_enough: impl Fn(IpAddr, &Beacon) -> bool,
+) -> BTreeMap<SocketAddr, Beacon> {
+    let mut found = BTreeMap::new();
+    let mut has_enough = false;
+    for _ in 0..queries {
+        // A node on this computer can answer before the call that sends the query has returned.
+        let asked_at = session.now();
+        session.query_site();
+        let mut until = session.now() + QUERY_INTERVAL;
+        while session.now() < until && !session.system.signals.stop_asked() {
+            session
+                .system
+                .sockets
+                .wait(&session.system.waiter, Some(until));
+            session.drain(|_| {});
+            while let Some(message) = session.site.poll() {
+                // Beacons that arrived before the query may come from nodes that have exited since.
+                if let Body::Beacon(beacon) = message.body
+                    && message.arrived >= asked_at
+                {
+                    if is_enough(message.from.ip(), &beacon) {
+                        has_enough = true;
+                        until = until.min(message.arrived + STRAGGLER_TIMEOUT);
+                    }
+                    found.insert(at_port(message.from, beacon.presence.http_port), beacon);
+                }
+            }
+        }
+        if has_enough || session.system.signals.stop_asked() {
+            break;
+        }
+    }
+    found
+}

@@ -1,0 +1,365 @@
+//! The run loop, which connects a node's [`Services`] to the operating system: to its servers, threads, signals, keyboard and console.
+//!
+//! One thread owns all of this. It sleeps until a deadline or until input arrives, and then handles everything in one turn. The
+//! other threads reach it through channels and a waker.
+
+mod fetchers;
+mod hosts;
+mod mdns;
+mod servers;
+
+use std::sync::Arc;
+
+use super::config::NodeConfig;
+use super::services::{self, Output, Parts, Services};
+use crate::base::console::Console;
+use crate::base::error::AppError;
+use crate::base::storage::identity::Label;
+use crate::base::storage::threads::DiskThreads;
+use crate::base::storage::{Folder, Storage, slots};
+use crate::features::library::link::LibraryLink;
+use crate::features::outlets::icecast::Mount;
+use crate::features::outlets::relays::Relays;
+use crate::features::station::participant::{Role, Sources};
+use crate::features::station::publisher::Publisher;
+use crate::features::timetable::service::EncoderThreads;
+use crate::network::session::{Moved, Session, System};
+use crate::output::local_playback::LocalPlayback;
+use crate::output::speaker::Speaker;
+use crate::reporting::notice::{Line, Notice};
+use lanradio_core::station::outlet::Crossing;
+use lanradio_sys::keys::Keys;
+use lanradio_sys::system::files::state_folder;
+use lanradio_sys::{host, shares, signals};
+use lanradio_wire::time::Instant;
+use servers::Servers;
+
+/// A running command with all of its I/O.
+pub(crate) struct Driver<'a> {
+    pub(crate) services: Services<System>,
+    /// The output of the last turn for the other side of a bridge.
+    pub(crate) crossings: Vec<Crossing>,
+    console: &'a mut dyn Console,
+    servers: Servers,
+    publisher: Publisher,
+    /// The revision of the site's report that was last published. `None` forces a new report.
+    published: Option<u64>,
+    fetchers: fetchers::Fetchers,
+    hosts: hosts::Hosts,
+    advertisement: mdns::Advertisement,
+    relays: Relays,
+    keys: Option<Keys>,
+}
+
+impl<'a> Driver<'a> {
+    /// Starts the servers and the node.
+    ///
+    /// # Errors
+    /// If a server's address is not available, or the system has no threads or random numbers.
+    pub(crate) fn start(
+        session: Session,
+        config: NodeConfig,
+        role: Role,
+        sources: Sources,
+        speaker: Option<LocalPlayback>,
+        console: &'a mut dyn Console,
+    ) -> Result<Driver<'a>, AppError> {
+        let waker = session.system.waiter.waker();
+        let label = services::label(&session, &config, &role);
+        let start_disk = || DiskThreads::start(move || claim_folder(&label), waker.clone());
+        let disk = config.site.is_resident.then(start_disk).transpose()?;
+        let library = LibraryLink::start(
+            &session,
+            &config.site.library,
+            disk.as_ref().map(DiskThreads::folder),
+        )?;
+        let servers = Servers::start(&session, &config.remotes, library.handle().clone())?;
+        let notices = servers.notices(&session, config.standby);
+        let parts = Parts {
+            host: host::name(),
+            hardware_addresses: session.hardware_addresses(),
+            speaker: speaker.map(|speaker| Box::new(speaker) as Box<dyn Speaker>),
+            storage: disk.map(Storage::new),
+            library,
+            sound_encoder: Box::new(EncoderThreads::new(config.remotes.levels, waker)),
+            servers: servers.state(&session),
+        };
+        let mut driver = Driver {
+            services: Services::new(session, config, role, sources, parts)?,
+            crossings: Vec::new(),
+            console,
+            publisher: Publisher::default(),
+            published: None,
+            fetchers: fetchers::Fetchers::default(),
+            hosts: hosts::Hosts::default(),
+            advertisement: mdns::Advertisement::default(),
+            relays: Relays::new(servers.event_loop.clone(), servers.handle.node.clone()),
+            keys: None,
+            servers,
+        };
+        for notice in &notices {
+            driver.report(notice);
+        }
+        driver.read_keyboard();
+        Ok(driver)
+    }
+
+    /// Starts to relay the station to `mount`.
+    ///
+    /// # Errors
+    /// If the address is too long for the message that passes it to the standbys.
+    pub(crate) fn begin_relay(&mut self, mount: &Mount) -> Result<(), AppError> {
+        self.relays.begin(mount, &self.services.session)
+    }
+
+    /// Runs the command to its end.
+    ///
+    /// # Errors
+    /// Those of the participant, and if a recording is incomplete.
+    pub(crate) fn run(mut self) -> Result<(), AppError> {
+        self.begin();
+        loop {
+            if let Err(error) = self.services.complete_move(self.is_asked_to_stop()) {
+                return self.finish().and(Err(error));
+            }
+            self.flush();
+            if self.services.participant.is_done() {
+                return self.finish();
+            }
+            self.sleep();
+            self.turn();
+        }
+    }
+
+    /// Prepares the first turn.
+    pub(crate) fn begin(&mut self) {
+        self.services.begin();
+        self.flush();
+    }
+
+    /// Sleeps until there is something to do.
+    pub(crate) fn sleep(&mut self) {
+        let until = self.services.poll_timeout();
+        let is_media_urgent = self.services.participant.is_media_urgent();
+        self.services.session.wait(until, is_media_urgent);
+    }
+
+    /// Handles all input, then the deadlines, then all output.
+    pub(crate) fn turn(&mut self) {
+        self.services.receive();
+        if self.services.handle_short_turn() {
+            return self.flush();
+        }
+        let servers = self.servers.state(&self.services.session);
+        let is_stopping = self.is_asked_to_stop();
+        if is_stopping {
+            shares::hurry();
+        }
+        self.services.catch_up(servers, is_stopping);
+        let participant = &mut self.services.participant;
+        if let Err(error) = self
+            .relays
+            .handle_timeout(&self.services.session, &mut participant.member)
+        {
+            participant.end(Err(error));
+        }
+        self.take_from_threads();
+        self.watch_link();
+        self.services.handle_timeout();
+        self.flush();
+        self.publish_site();
+        let now = self.now();
+        let view = &mut self.services.participant.member.view(now);
+        self.publisher.publish(view, &self.servers.handle.news);
+    }
+
+    /// Shows a notice on the console and writes it to the event file, in this order.
+    pub(crate) fn report(&mut self, notice: &Notice) {
+        let system = &mut self.services.session.system;
+        match notice.line(system.clock) {
+            Some(Line::Detail(text)) => self.console.detail(&text),
+            Some(Line::Note(text)) => self.console.note(&text),
+            Some(Line::Warning(text)) => self.console.warn(&text),
+            None => {}
+        }
+        if let Some((name, fields)) = notice.event(system.clock) {
+            system.events.write(name, fields);
+        }
+    }
+
+    /// Fades the sound out, reports the final counters, and waits for the disk and the output's writer.
+    pub(crate) fn finish(mut self) -> Result<(), AppError> {
+        let services = &mut self.services;
+        self.relays.end(
+            &mut services.session,
+            &services.participant.member,
+            self.console,
+        );
+        self.services.leave_station();
+        self.flush();
+        self.report_hosts();
+        self.hosts.end(self.services.session.system.clock);
+        self.services.leave_site();
+        self.flush();
+        self.console.finish();
+        let closed = self.services.close_speaker();
+        self.report_unsaved();
+        self.flush();
+        self.services.participant.into_outcome().and(closed)
+    }
+
+    fn now(&self) -> Instant {
+        self.services.session.now()
+    }
+
+    /// Whether to stop. A closed pipe for the events stops the command, as Ctrl-C does.
+    fn is_asked_to_stop(&self) -> bool {
+        let system = &self.services.session.system;
+        system.signals.stop_asked() || system.events.is_closed()
+    }
+
+    fn take_from_threads(&mut self) {
+        while let Some(key) = self.keys.as_ref().and_then(Keys::typed) {
+            let now = self.now();
+            self.services.participant.handle_key(key, now);
+        }
+        while let Some((purpose, fetched)) = self.fetchers.poll() {
+            self.services.handle_fetched(purpose, fetched);
+        }
+        while let Ok(envelope) = self.servers.requests.try_recv() {
+            self.services.handle_call(envelope);
+        }
+        self.report_hosts();
+    }
+
+    fn report_hosts(&mut self) {
+        for text in self.hosts.poll_warnings() {
+            self.report(&Notice::Warning(text));
+        }
+    }
+
+    fn report_unsaved(&mut self) {
+        for text in crate::base::unsaved::poll_warnings() {
+            // A resident gives one warning for its whole disk.
+            if !self.services.has_disk_failure() {
+                self.report(&Notice::Warning(text));
+            }
+        }
+    }
+
+    /// Carries out what the services ask for.
+    fn flush(&mut self) {
+        while let Some(output) = self.services.poll_output() {
+            let session = &mut self.services.session;
+            match output {
+                Output::Notice(notice) => self.report(&notice),
+                Output::Respond(response) => {
+                    self.publish_now();
+                    response.send();
+                }
+                Output::Fetch(purpose, job) => self.fetchers.submit(purpose, job, session),
+                Output::Gather(gathering) => {
+                    gathering.start(session.home(), session.target.passphrase.clone())
+                }
+                Output::Host(station, call) => {
+                    self.hosts.handle_call(&station, call, &self.services)
+                }
+                Output::AdmitsGuests(admits) => self.servers.handle.node.set_admits_guests(admits),
+                Output::ReleasePorts => self.servers.release_ports(),
+                Output::Rejoin => {
+                    let moved = session.rejoin(self.console);
+                    self.follow_sockets(moved);
+                }
+                Output::Renew => session.system.sockets.renew(),
+                Output::Moved => self.relays.clear(),
+                Output::Crossing(crossing) => self.crossings.push(crossing),
+                Output::Interrupt => signals::interrupt(),
+                Output::Tick => self.tick(),
+            }
+        }
+    }
+
+    fn tick(&mut self) {
+        self.services.session.tick(self.console);
+        self.advertisement
+            .handle_tick(&self.services, &self.servers, self.console);
+        let session = &mut self.services.session;
+        let participant = &mut self.services.participant;
+        let node = participant.member.engine.node();
+        let members = node.roster().peers().map(|(_, peer)| peer.addr.ip());
+        session.update_hosts(members.collect(), self.console);
+        participant.show_status(|status| self.console.status(status));
+        // The report's song titles and problems have no revision.
+        self.published = None;
+        self.services.handle_tick();
+        self.report_unsaved();
+    }
+
+    /// Publishes the effect of a command before it is answered, so that the client sees its own change.
+    fn publish_now(&mut self) {
+        self.publish_site();
+        let now = self.now();
+        let view = &mut self.services.participant.member.view(now);
+        self.publisher.publish_now(view, &self.servers.handle.news);
+    }
+
+    /// Renews the site's report for the clients that watch it.
+    fn publish_site(&mut self) {
+        let is_watched = self.servers.handle.news.is_watched();
+        let revision = is_watched.then(|| self.services.site_revision());
+        if std::mem::replace(&mut self.published, revision) != revision && is_watched {
+            let report = self.services.site_report();
+            if report != *self.publisher.site {
+                self.publisher.site = Arc::new(report);
+            }
+        }
+    }
+
+    fn watch_link(&mut self) {
+        let multicast = self.services.participant.member.engine.multicast();
+        let hears_others = multicast.hears_others(self.now());
+        if let Some((link, moved)) = self.services.session.poll_link(hears_others, self.console) {
+            self.follow_sockets(moved);
+            let now = self.now();
+            self.services
+                .participant
+                .member
+                .engine
+                .multicast_mut()
+                .set_link(link, now);
+        }
+    }
+
+    /// Lets the API and the services follow the sockets to another interface or address, if they have moved.
+    fn follow_sockets(&mut self, moved: Option<Moved>) {
+        if moved.is_some()
+            && let Err(error) = self.servers.move_api(&self.services.session)
+        {
+            self.report(&Notice::Detail(error.to_string()));
+        }
+        let servers = self.servers.state(&self.services.session);
+        self.services.handle_rejoined(moved, servers);
+    }
+
+    fn read_keyboard(&mut self) {
+        if !self.services.participant.takes_keys() {
+            return;
+        }
+        let system = &self.services.session.system;
+        match Keys::start(&system.signals, system.waiter.waker()) {
+            Ok(None) => {}
+            Ok(keys) => {
+                self.keys = keys;
+                self.console.note("press ? for keyboard shortcuts");
+            }
+            Err(error) => self
+                .console
+                .detail(&format!("keyboard shortcuts are unavailable: {error}")),
+        }
+    }
+}
+
+/// Finds and locks the folder of the resident with this label. It blocks.
+fn claim_folder(label: &Label) -> Folder {
+    state_folder().map_or_else(Folder::missing, |state| slots::claim(&state, label))
+}

@@ -1,0 +1,427 @@
+//! The services of a running node, and the wiring between them.
+//!
+//! Each service has private state, takes input through `handle_*` and returns what it needs from `poll_output`. This module only decides in
+//! which order they run, and passes each output to its receiver. It reaches clocks and sockets through a [`Platform`], and leaves all other
+//! I/O to its caller, so tests run it in virtual time. One turn is:
+//!
+//! 1. [`Services::receive`], and then [`Services::handle_short_turn`], which often ends the turn;
+//! 2. [`Services::catch_up`];
+//! 3. the other `handle_*` methods, for each input from another thread;
+//! 4. [`Services::handle_timeout`];
+//! 5. [`Services::poll_output`] until it returns `None`.
+
+mod amplifier;
+mod dispatch;
+mod health;
+mod interface;
+mod lifecycle;
+mod rooms;
+mod routing;
+
+use std::collections::VecDeque;
+
+use super::config::NodeConfig;
+use crate::base::storage::Storage;
+use crate::features::announce::service::AnnounceService;
+use crate::features::library::link::LibraryLink;
+use crate::features::library::service::SiteLibrary;
+use crate::features::problems::ProblemService;
+use crate::features::resident::holdings::Holdings;
+use crate::features::resident::service::ResidentService;
+use crate::features::site::forwarder::Forwarder;
+use crate::features::site::report::{self, Report};
+use crate::features::site::service::SiteService;
+use crate::features::site::unused_stations::UnusedStations;
+use crate::features::station::member::Network;
+use crate::features::station::participant::Participant;
+use crate::features::station::picks::Picks;
+use crate::features::station::room::{self, RoomSettings};
+use crate::features::station::tuner::Tuner;
+use crate::features::timetable::service::TimetableService;
+use crate::network::http_client::Fetched;
+use crate::network::session::{Moved, Platform, Session};
+use crate::network::target::Station;
+use crate::output::amplifier::Amplifier;
+use crate::output::speaker::Speaker;
+use crate::reporting::notice::{DeviceNews, Notice};
+use crate::server::discovery::advertiser::{self, Advertiser};
+use crate::server::discovery::site_id::{self, Membership, PublicId};
+use crate::sources::encoder::Encoding;
+pub(crate) use interface::{Output, Parts, Purpose, ServerState};
+use lanradio_core::site::{Activity, Site};
+use lanradio_sys::host;
+use lanradio_wire::site::Playback;
+use lanradio_wire::time::Instant;
+pub(crate) use lifecycle::label;
+
+/// All state machines of one node. The participant is replaced when the room moves to another station, and the rest outlasts it.
+pub(crate) struct Services<P> {
+    pub(crate) session: Session<P>,
+    pub(crate) participant: Participant,
+    /// `None` without `--amplifier`.
+    pub(crate) amplifier: Option<Amplifier>,
+    /// The replicated document, and who is running. All services share it.
+    site: Site,
+    site_service: SiteService,
+    forwarder: Forwarder,
+    unused_stations: UnusedStations,
+    timetable: TimetableService,
+    announce: AnnounceService,
+    resident: ResidentService,
+    library: LibraryLink,
+    problems: ProblemService,
+    room: RoomSettings,
+    tuner: Tuner,
+    picks: Picks,
+    advertiser: Advertiser,
+    speaker: Option<Box<dyn Speaker>>,
+    storage: Option<Storage>,
+    config: NodeConfig,
+    servers: ServerState,
+    /// The participant was given work after its turn, so the next turn is due at once.
+    needs_turn: bool,
+    /// The latest change of the speaker's sound device.
+    device_news: Option<DeviceNews>,
+    send_failed_at: Option<Instant>,
+    outputs: VecDeque<Output>,
+}
+
+impl<P: Platform> Services<P> {
+    /// Reads all datagrams that have arrived. A node that has stalled thus catches up before it sends anything.
+    pub(crate) fn receive(&mut self) {
+        let participant = &mut self.participant;
+        self.session.drain_at(|datagram, now| match datagram {
+            Ok(datagram) => participant.handle_datagram(&datagram, now),
+            Err(reason) => participant.member.engine.refuse(reason),
+        });
+    }
+
+    /// Tries the fast path for a steady stream. Returns false if a full turn is needed.
+    pub(crate) fn handle_short_turn(&mut self) -> bool {
+        let now = self.now();
+        let is_enough = !self.session.has_news
+            && self.session.system.is_on_time(now)
+            && now < self.own_timeout()
+            && self.participant.handle_short_turn(now);
+        if is_enough {
+            self.flush_participant();
+        }
+        is_enough
+    }
+
+    /// Begins a full turn: takes what the search, the disk, the library and the sources have produced.
+    pub(crate) fn catch_up(&mut self, servers: ServerState, is_stopping: bool) {
+        self.needs_turn = false;
+        self.servers = servers;
+        if std::mem::take(&mut self.session.has_listings) {
+            self.with_tuner(|tuner, cx| tuner.handle_listings(cx));
+        }
+        advertiser::pass_contacts(&mut self.session, &mut self.participant.member.engine);
+        self.refresh();
+        // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
+        if is_stopping || self.is_output_closed() || self.unused_stations.has_host_ended() {
+            self.participant.handle_stop(self.now());
+        }
+        self.run_resumer();
+        self.run_songs();
+        self.picks.update_radios(&mut self.participant, &self.site);
+        self.participant.handle_sources(self.now());
+    }
+
+    /// Takes the result of an [`Output::Fetch`].
+    pub(crate) fn handle_fetched(&mut self, purpose: Purpose, fetched: Fetched) {
+        let now = self.now();
+        match purpose {
+            Purpose::Copy => self.participant.member.handle_fetched(fetched, now),
+            Purpose::Forward | Purpose::Artwork | Purpose::Opening => {
+                self.forwarder.handle_fetched(fetched)
+            }
+            Purpose::Sound => self.timetable.handle_fetched(&fetched, now),
+        }
+    }
+
+    /// Follows the sockets, which were checked or have joined their groups again, and may have `moved` to another interface or address.
+    pub(crate) fn handle_rejoined(&mut self, moved: Option<Moved>, servers: ServerState) {
+        self.servers = servers;
+        self.refresh();
+        let Some(moved) = moved else {
+            return;
+        };
+        let now = self.now();
+        self.site.handle_network(now);
+        let member = &mut self.participant.member;
+        member.handle_moved(&moved, now);
+        member.engine.set_http_port(self.servers.api_port);
+        if moved.left.is_some_and(|left| left.was_loopback) {
+            self.session.search.handle_network(now);
+            self.session.flush_search();
+        }
+        self.needs_turn = true;
+    }
+
+    /// Ends a full turn: handles the site's messages and all deadlines, and sends what is due.
+    pub(crate) fn handle_timeout(&mut self) {
+        self.receive_site_messages();
+        let now = self.now();
+        let leader = room::leader_in_site(self.participant.member.engine.node());
+        self.site_service.handle_leader(leader, &mut self.site, now);
+        self.site_service.handle_timeout(&mut self.site, now);
+        self.flush_services();
+
+        let now = self.now();
+        let engine = &mut self.participant.member.engine;
+        engine.set_unicast_default(self.site.is_unicast());
+        self.participant
+            .watch_listeners(|| room::has_tuned_room(&self.site), now);
+        if !self.session.system.is_behind(now) {
+            self.participant.handle_timeout(now);
+        }
+        self.flush_station();
+
+        // The clock's messages carry timestamps, so they cannot wait for the rest of the timetable.
+        self.with_timetable(TimetableService::handle_clock_timeout);
+        self.flush_services();
+        self.with_timetable(TimetableService::handle_timeout);
+        self.flush_services();
+        self.run_clips();
+        self.run_amplifier();
+    }
+
+    /// Does the periodic work. Call it for each [`Output::Tick`].
+    pub(crate) fn handle_tick(&mut self) {
+        let now = self.now();
+        self.session.expire();
+        if let Some(failure) = self
+            .speaker
+            .as_mut()
+            .and_then(|speaker| speaker.poll_failure())
+        {
+            self.outputs
+                .push_back(Output::Notice(Notice::Warning(failure)));
+        }
+        self.with_tuner(|tuner, cx| {
+            tuner.handle_listings(cx);
+            tuner.ask_for_stations(cx);
+        });
+        let member = &self.participant.member;
+        let (node, artwork) = (member.engine.node(), &member.artwork);
+        self.advertiser
+            .handle_tick(&mut self.session, node, artwork, &self.site);
+        self.schedule_amplifier();
+        self.run_amplifier();
+        self.check_health();
+        self.update_activity();
+        self.site_service.handle_tick(&mut self.site, now);
+        site_id::record_origin(&mut self.site, now);
+        self.end_unused_stations();
+        self.review_problems();
+        while let Some(warning) = self.storage.as_ref().and_then(Storage::poll_warning) {
+            self.report(Notice::Warning(warning));
+        }
+        self.apply_control();
+        self.flush_services();
+        self.flush_station();
+    }
+
+    /// The next action for the caller.
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// When the next turn is due, unless input arrives first.
+    pub(crate) fn poll_timeout(&self) -> Instant {
+        self.participant
+            .poll_timeout(self.now())
+            .min(self.own_timeout())
+    }
+
+    pub(crate) fn site(&self) -> &Site {
+        &self.site
+    }
+
+    pub(crate) fn library(&self) -> &SiteLibrary {
+        self.library.handle()
+    }
+
+    pub(crate) fn config(&self) -> &NodeConfig {
+        &self.config
+    }
+
+    /// The site as this node sees it.
+    pub(crate) fn site_report(&self) -> Report {
+        let here = (self.servers.page, self.site.presence().station.as_deref());
+        let handle = self.library.handle();
+        let library = report::Library {
+            songs: handle.catalog().len(),
+            scanning: handle.is_scanning(),
+            revision: handle.revision(),
+        };
+        let view = self.site.view();
+        let report = Report::new(
+            &view,
+            &self.site,
+            &self.session.directory,
+            here,
+            self.session.has_passphrase(),
+        );
+        let mut report = report.with_music(&self.site, library);
+        report.timetable = self.timetable.summary();
+        report.problems = self.problems.list();
+        let id = Membership::of(&self.session).id(&self.site, self.now());
+        report.id = id.map(|id| id.to_string());
+        report.host_name = id.map(PublicId::host_name);
+        report.add_last_stations(&view, self.site.document());
+        report.mark_temporary(&view, |home| {
+            self.timetable.has_opening_hours(home, self.now())
+        });
+        report
+    }
+
+    /// A number that changes with [`Services::site_report`], except for its problems and what it takes from the listings themselves.
+    pub(crate) fn site_revision(&self) -> u64 {
+        let revisions = [
+            self.library.handle().revision(),
+            self.timetable.revision(),
+            self.session.directory.revision(),
+        ];
+        revisions
+            .into_iter()
+            .fold(self.site.revision(), u64::wrapping_add)
+    }
+
+    fn now(&self) -> Instant {
+        self.session.now()
+    }
+
+    fn report(&mut self, notice: Notice) {
+        self.outputs.push_back(Output::Notice(notice));
+    }
+
+    /// The next deadline that is not the participant's.
+    fn own_timeout(&self) -> Instant {
+        let deadlines = [
+            self.needs_turn.then(Instant::default),
+            self.tuner.poll_timeout(),
+            self.resident
+                .poll_timeout()
+                .filter(|_| !self.tuner.is_moving()),
+            self.announce.poll_timeout(),
+            self.timetable.poll_timeout(),
+            self.speaker
+                .as_ref()
+                .and_then(|speaker| speaker.poll_timeout()),
+        ];
+        deadlines
+            .into_iter()
+            .flatten()
+            .fold(self.site.poll_timeout(), Instant::min)
+    }
+
+    /// Whether the pipe for the audio was closed, which stops the command as Ctrl-C does.
+    fn is_output_closed(&self) -> bool {
+        self.speaker
+            .as_ref()
+            .is_some_and(|speaker| speaker.is_closed())
+    }
+
+    /// Updates the participant's view of the network and the loudspeaker.
+    fn refresh(&mut self) {
+        self.participant.member.network = network(&self.session, &self.servers);
+        self.participant.has_site_peers = self.site.neighbours().next().is_some();
+        self.participant.speaker = self.speaker.as_ref().map(|speaker| speaker.state());
+    }
+
+    /// Tells the site what this node's services are doing.
+    fn update_activity(&mut self) {
+        let node = self.participant.member.engine.node();
+        let picked = self.session.target.station.name().map(host::node_name);
+        self.site.set_activity(Activity {
+            http_port: node.config().http_port,
+            picked: picked.unwrap_or_default(),
+            playback: if self.tuner.is_moving() {
+                Playback::Waiting
+            } else {
+                room::playback(node)
+            },
+            released: room::released_rooms(node),
+            library: self.library.digest(),
+            is_host: self.config.site.is_host,
+            clock: self.timetable.clock_offer(),
+            sounds: self.timetable.sounds_digest(),
+            faults: self.problems.own_faults(&self.site),
+        });
+    }
+
+    /// Records the station, or resumes it. A node that moves must not resume the station that it leaves.
+    fn run_resumer(&mut self) {
+        if self.tuner.is_moving() {
+            return;
+        }
+        let session = &self.session;
+        let is_home = session.group == session.config.group;
+        let station = session.target.station.name().or(is_home.then_some(""));
+        let engine = &mut self.participant.member.engine;
+        self.resident
+            .handle_timeout(station, engine, &mut self.site, session.now());
+    }
+
+    /// Exchanges songs with the resident's disk, and updates with the library's thread.
+    fn run_songs(&mut self) {
+        let now = self.now();
+        let member = &mut self.participant.member;
+        if self.config.standby && self.storage.is_some() {
+            let kept_bytes = member.kept_bytes();
+            let engine = &mut member.engine;
+            self.resident.exchange_songs(
+                &mut member.song_cache,
+                engine,
+                &mut member.frames,
+                kept_bytes,
+                now,
+            );
+        }
+        let holdings = Holdings {
+            node: member.engine.node(),
+            library: &member.frames,
+            cache: member.song_cache.as_ref(),
+        };
+        self.library
+            .handle_timeout(&self.site, self.session.home(), &holdings, now);
+    }
+
+    /// Runs the mixer and the clip protocol, after the turn's music and the timetable's sounds.
+    fn run_clips(&mut self) {
+        let now = self.now();
+        let member = &mut self.participant.member;
+        if let Some(speaker) = &mut self.speaker {
+            speaker.fill(now);
+            member.bells = Some(self.timetable.bell_counts());
+        }
+        let encoding = Encoding {
+            config: member.mixer.get_mut().config,
+            levels: self.config.remotes.levels,
+            has_fallback: false,
+        };
+        self.with_announce(|announce, cx| announce.handle_timeout(encoding, cx));
+        self.flush_clips();
+    }
+}
+
+/// A snapshot of this node's addresses and network state.
+fn network(session: &Session<impl Platform>, servers: &ServerState) -> Network {
+    let interface = session.system.interface();
+    Network {
+        group: session.group,
+        addr: session.system.local_addr(),
+        page: servers.page,
+        interface: interface.name.clone(),
+        is_wireless: interface.wireless,
+        is_loopback: interface.loopback,
+        is_cut_off: session.system.is_cut_off(),
+        has_passphrase: session.has_passphrase(),
+        stranger: session.strangers.on_air,
+        must_choose: session.target.station == Station::Any
+            && session.directory.choices().len() > 1,
+        refusals: servers.refusals.clone(),
+    }
+}

@@ -1,0 +1,212 @@
+//! Advertising of the station, and this node's part in the search for stations without multicast.
+//!
+//! The leader lists the station in lanradio's directory, announces it to players by SAP, and answers the nodes that search for it.
+
+use std::time::Duration;
+
+use crate::features::station::artwork::Artwork;
+use crate::features::station::listing::current;
+use crate::network::search::{Activity, Destination};
+use crate::network::session::{Platform, Route, Session};
+use lanradio_core::engine::Engine;
+use lanradio_core::site::Site;
+use lanradio_core::station::Node;
+use lanradio_core::station::directory::LIST_EVERY;
+use lanradio_wire::control::{MAX_NAME_BYTES, MAX_TEXT_BYTES, State};
+use lanradio_wire::directory::song::Current;
+use lanradio_wire::directory::{Listing, is_same_name};
+use lanradio_wire::search::{Here, SearchMessage};
+use lanradio_wire::time::Instant;
+use lanradio_wire::{clip, sap};
+
+/// The shortest interval between a leader's answers to queries. Each answer reaches all nodes that have asked.
+const ANSWER_EVERY: Duration = Duration::from_millis(50);
+
+/// The state of advertising.
+#[derive(Default)]
+pub(crate) struct Advertiser {
+    /// The latest listing and when it was sent, while this node leads.
+    listed: Option<(Listing, Instant)>,
+    announce_at: Instant,
+    /// The station has been announced by SAP. A unicast-only station is not, because players cannot receive it.
+    is_announced: bool,
+}
+
+impl Advertiser {
+    /// Sends the listings and announcements that are due. `is_off` is true for a room that wants no station.
+    pub(crate) fn handle_timeout(
+        &mut self,
+        session: &mut Session<impl Platform>,
+        engine: &Engine,
+        artwork: &Artwork,
+        is_off: bool,
+    ) {
+        self.list(session, engine, artwork);
+        let now = session.now();
+        session
+            .search
+            .set_activity(activity(session, engine, is_off), now);
+        while let Some((to, here)) = session.search.poll_announcement() {
+            let listing = listing(session, engine);
+            session.send_search(to, &SearchMessage::Here(here).to_bytes());
+            session.send_listing(to, &listing, &current(engine.node(), artwork));
+        }
+    }
+
+    /// Repeats the search's queries and announcements, and asks for a new listing if the song has changed, has been paused or has jumped,
+    /// because the other computers of the site show that. Call it once a second.
+    pub(crate) fn handle_tick(
+        &self,
+        session: &mut Session<impl Platform>,
+        node: &Node,
+        artwork: &Artwork,
+        site: &Site,
+    ) {
+        let now = session.now();
+        let is_waiting = node.followed_term().is_none();
+        let heard = site
+            .neighbours()
+            .filter(|other| is_waiting && other.is_heard_on_group(now));
+        session.search.hosts.waiting_with = heard.map(|other| other.addr.ip()).collect();
+        session.search.handle_tick(now);
+        session.flush_search();
+        if let Some((listed, _)) = &self.listed {
+            let playing = node.playing();
+            let title = playing
+                .as_ref()
+                .map_or("", |song| clip(&song.title, MAX_TEXT_BYTES));
+            let known = session.directory.get(listed.group, listed.station);
+            let is_known = known.is_some_and(|known| known.predicts(&current(node, artwork), now));
+            session.is_queried |= listed.title != title || !is_known;
+        }
+    }
+
+    /// Forgets the listing after a move to another station. The successor lists the old station, or it has been withdrawn already.
+    pub(crate) fn forget_station(&mut self) {
+        self.listed = None;
+    }
+
+    /// Lists and announces the station when due, if this node leads it or plays solo. Withdraws the listing when the station ends.
+    fn list(&mut self, session: &mut Session<impl Platform>, engine: &Engine, artwork: &Artwork) {
+        let node = engine.node();
+        let now = session.now();
+        if !matches!(node.state(), Some(State::Playing | State::Idle)) && !node.is_solo() {
+            // After a handover the station continues, and the successor announces it.
+            let has_ended = node.state().is_some() || node.followed_term().is_none();
+            if let Some((listing, _)) = self.listed.take().filter(|_| has_ended) {
+                let listing = Listing {
+                    is_over: true,
+                    ..listing
+                };
+                publish(&listing, Current::Nothing, self.is_announced, session);
+                session.send_listing(Destination::Broadcast, &listing, &Current::Nothing);
+            }
+            return;
+        }
+        let listed_at = self.listed.as_ref().map(|(_, at)| *at);
+        let is_due = listed_at.is_none() || now >= self.announce_at;
+        if is_due || session.is_queried && listed_at.is_some_and(|at| now >= at + ANSWER_EVERY) {
+            let listing = listing(session, engine);
+            self.is_announced = !engine.is_unicast_only();
+            publish(
+                &listing,
+                current(node, artwork),
+                is_due && self.is_announced,
+                session,
+            );
+            self.listed = Some((listing, now));
+            session.is_queried = false;
+        }
+        if is_due {
+            self.announce_at = now + LIST_EVERY;
+        }
+    }
+}
+
+/// Tells the engine which leaders were found, and which computers on this network have asked for one.
+pub(crate) fn pass_contacts(session: &mut Session<impl Platform>, engine: &mut Engine) {
+    let now = session.now();
+    while let Some((leader, station)) = session.search.poll_contact() {
+        engine.handle_contact(leader, station, now);
+    }
+    while let Some(asker) = session.poll_asker() {
+        // Only the leader handles requests to stop the music, so other nodes skip this check and its system call.
+        if engine.node().term().is_some() && session.system.is_neighbour(asker) {
+            engine.note_asker(asker, now);
+        }
+    }
+}
+
+/// The station's name; empty for the unnamed station.
+pub(crate) fn station_name<'a>(session: &'a Session<impl Platform>, node: &Node) -> &'a str {
+    let station = node.config().station;
+    let listed = session.directory.name_of(session.group, station);
+    // Prefer the founder's spelling, because players would take a different one for another station.
+    match (session.target.station.name(), listed) {
+        (Some(chosen), Some(listed)) if is_same_name(chosen, listed) => listed,
+        (chosen, listed) => chosen.or(listed).unwrap_or_default(),
+    }
+}
+
+fn listing(session: &Session<impl Platform>, engine: &Engine) -> Listing {
+    let node = engine.node();
+    let (title, artist) = node
+        .playing()
+        .map(|song| (song.title, song.artist))
+        .unwrap_or_default();
+    Listing {
+        name: clip(station_name(session, node), MAX_NAME_BYTES).into(),
+        group: session.group,
+        station: node.config().station,
+        leader: session.name.clone(),
+        title: clip(&title, MAX_TEXT_BYTES).into(),
+        artist: clip(&artist, MAX_TEXT_BYTES).into(),
+        listeners: u16::try_from(engine.listener_count()).unwrap_or(u16::MAX),
+        has_key: session.target.passphrase.is_some(),
+        is_over: false,
+    }
+}
+
+fn activity(session: &Session<impl Platform>, engine: &Engine, is_off: bool) -> Activity {
+    let node = engine.node();
+    let awaits_quorum = node.awaits_quorum();
+    if awaits_quorum || matches!(node.state(), Some(State::Playing | State::Idle)) {
+        return Activity::Leading {
+            here: Here {
+                group: session.group,
+                station: node.config().station,
+                is_unicast_only: engine.is_unicast_only(),
+            },
+            doubts_multicast: awaits_quorum || engine.uses_unicast(),
+        };
+    }
+    match node.leader().filter(|_| !node.is_leader_overdue()) {
+        // A bridge passes on its leader's id, but does not answer queries.
+        Some((id, at)) => {
+            Activity::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
+        }
+        None if is_off => Activity::Following(None),
+        None => Activity::Waiting,
+    }
+}
+
+fn publish(
+    listing: &Listing,
+    current: Current,
+    to_players: bool,
+    session: &mut Session<impl Platform>,
+) {
+    session.publish_listing(listing, current);
+    if to_players {
+        let announcement = sap::announcement(
+            &listing.name,
+            listing.group,
+            session.config.ttl.into(),
+            listing.is_over,
+        );
+        for to in sap::destinations(listing.group) {
+            // If this fails, players get the next announcement.
+            let _ = session.system.send(Route::To(to), &announcement);
+        }
+    }
+}

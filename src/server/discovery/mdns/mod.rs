@@ -1,0 +1,149 @@
+//! Multicast DNS, through which phones and apps find this computer.
+//!
+//! This file has the sockets and the task on the servers' thread. The rules are in `responder` for the computer's own names, and in `alias`
+//! for those of its site.
+
+mod alias;
+mod names;
+mod probing;
+mod responder;
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+
+use tokio::net::UdpSocket;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::base::event_loop::{EventLoop, Running};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::interface::Interface;
+use lanradio_sys::random;
+use lanradio_sys::sockets::MAX_DATAGRAM;
+use lanradio_sys::sockets::setup::{self, scoped};
+use lanradio_sys::system::sockets::bind_to_group;
+use lanradio_wire::mdns::PORT;
+pub use names::Advertised;
+use names::Names;
+use responder::Output;
+
+/// Shows receivers that the packet has crossed no router (RFC 6762 section 11).
+const HOP_LIMIT: u32 = 255;
+
+/// A running responder for the services at one address. Dropping it withdraws them.
+pub struct Responder {
+    /// `None` before the first offer, and when the task must stop.
+    offer: watch::Sender<Option<Advertised>>,
+    /// The task keeps these packets ready, because the process may exit before the task runs again.
+    goodbye: watch::Receiver<Vec<Vec<u8>>>,
+    link: Link,
+    _running: Running,
+}
+
+#[derive(Clone)]
+struct Link {
+    interface: Interface,
+    own: SocketAddr,
+    group: SocketAddr,
+}
+
+impl Responder {
+    /// Starts a responder on the interface that has `address`, alongside the system's own responder.
+    ///
+    /// # Errors
+    /// If the port cannot be shared, or the group cannot be joined.
+    pub fn start(
+        event_loop: &EventLoop,
+        interface: &Interface,
+        address: IpAddr,
+    ) -> io::Result<Responder> {
+        let group = match address {
+            IpAddr::V4(_) => ([224, 0, 0, 251], PORT).into(),
+            IpAddr::V6(_) => ([0xff02, 0, 0, 0, 0, 0, 0, 0xfb], PORT).into(),
+        };
+        let socket = setup::receiver(group, interface).map_err(io::Error::other)?;
+        let link = Link {
+            interface: interface.clone(),
+            own: (address, PORT).into(),
+            group,
+        };
+        let (offer, offers) = watch::channel(None);
+        let (goodbyes, goodbye) = watch::channel(Vec::new());
+        let task_link = link.clone();
+        let running = event_loop.run(|| async move {
+            if let Ok(socket) = UdpSocket::from_std(socket.into()) {
+                respond(&socket, &task_link, offers, &goodbyes).await;
+            }
+        });
+        Ok(Responder {
+            offer,
+            goodbye,
+            link,
+            _running: running,
+        })
+    }
+
+    /// Offers these services and aliases from now on, and no others. A service that keeps its name is updated, not withdrawn.
+    pub fn offer(&self, advertised: Advertised) {
+        let offer = Some(advertised);
+        if *self.offer.borrow() != offer {
+            self.offer.send_replace(offer);
+        }
+    }
+}
+
+impl Drop for Responder {
+    fn drop(&mut self) {
+        self.offer.send_replace(None);
+        for goodbye in &*self.goodbye.borrow() {
+            self.link.send(self.link.group, goodbye);
+        }
+    }
+}
+
+async fn respond(
+    socket: &UdpSocket,
+    link: &Link,
+    mut offers: watch::Receiver<Option<Advertised>>,
+    goodbyes: &watch::Sender<Vec<Vec<u8>>>,
+) {
+    let clock = Clock::new();
+    let mut buffer = [0; MAX_DATAGRAM];
+    let mut names = Names::new(link.own.ip(), random::seed().unwrap_or_default());
+    loop {
+        let wait = names.poll_timeout().map(|at| at.since(clock.now()));
+        tokio::select! {
+            biased;
+            _ = offers.changed() => {
+                let Some(advertised) = offers.borrow_and_update().clone() else { return };
+                names.handle_offer(advertised, clock.now());
+            }
+            received = socket.recv_from(&mut buffer) => {
+                if let Ok((length, from)) = received {
+                    names.handle_datagram(&buffer[..length], from, clock.now());
+                }
+            }
+            () = sleep(wait.unwrap_or_default()), if wait.is_some() => {}
+        }
+        names.handle_timeout(clock.now());
+        goodbyes.send_replace(names.goodbye());
+        while let Some(output) = names.poll_output() {
+            match output {
+                Output::Multicast(packet) => link.send(link.group, &packet),
+                Output::Unicast(to, packet) => link.send(to, &packet),
+            }
+        }
+    }
+}
+
+impl Link {
+    /// Sends through a temporary socket. A socket that stayed bound to the port would take unicast away from the system's responder.
+    fn send(&self, to: SocketAddr, packet: &[u8]) {
+        // A failed send is treated like any lost datagram.
+        let _ = setup::udp(self.own).and_then(|socket| {
+            bind_to_group(&socket, scoped(self.own, &self.interface))?;
+            setup::send_on(&socket, self.own.ip(), &self.interface, HOP_LIMIT)?;
+            socket.send_to(packet, &scoped(to, &self.interface).into())
+        });
+    }
+}

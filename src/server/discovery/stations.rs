@@ -1,0 +1,113 @@
+//! The `lanradio stations` command, which lists the stations on air on the network.
+
+use serde::Serialize;
+use serde_json::json;
+
+use crate::base::console::{Console, title_of};
+use crate::base::error::AppError;
+use crate::network::session::{NetworkConfig, Session};
+use crate::network::target::Target;
+use crate::reporting::monitor::table::columns;
+use lanradio_sys::sockets::Join;
+use lanradio_sys::terminal::sanitize;
+use lanradio_wire::control::{Message, State};
+use lanradio_wire::directory::Listing;
+
+/// Returns the list, as a table or as JSON. It shows what the stations report about themselves: no key is needed, and none is checked.
+///
+/// # Errors
+/// If the interface or the sockets cannot be used.
+pub fn run(
+    config: &NetworkConfig,
+    as_json: bool,
+    console: &mut dyn Console,
+) -> Result<String, AppError> {
+    let mut session = Session::begin(config, &Target::default(), Join::CONTROL, console)?;
+    let mut heard = None;
+    session.survey(
+        |_| false,
+        |datagram| {
+            if let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes) {
+                heard = Some(beat).filter(|beat| !matches!(beat.state, State::Over(_)));
+            }
+        },
+    );
+    let mut stations: Vec<Station> = session.directory.on_air().map(Station::of).collect();
+    // A leader of the first release sends no listing, so its entry is built from its heartbeat.
+    if let Some(beat) = heard.filter(|beat| {
+        session
+            .directory
+            .name_of(config.group, beat.station)
+            .is_none()
+    }) {
+        let (title, artist) = beat.tracks[0]
+            .clone()
+            .map(|song| (song.title, song.artist))
+            .unwrap_or_default();
+        let mut station = Station::of(&Listing {
+            name: String::new(),
+            group: config.group,
+            station: beat.station,
+            leader: beat.name,
+            title,
+            artist,
+            listeners: 0,
+            has_key: false,
+            is_over: false,
+        });
+        station.listeners = None;
+        stations.push(station);
+    }
+    stations.sort_by_key(|station| station.name.as_deref().map(str::to_lowercase));
+    Ok(if as_json {
+        format!("{}\n", json!({ "stations": stations }))
+    } else if stations.is_empty() {
+        format!("nothing is on air on {}\n", session.interface())
+    } else {
+        table(&stations)
+    })
+}
+
+/// One entry of the list.
+#[derive(Serialize)]
+struct Station {
+    name: Option<String>,
+    group: String,
+    station: String,
+    sent_by: String,
+    title: String,
+    artist: String,
+    listeners: Option<u64>,
+    key: bool,
+}
+
+impl Station {
+    fn of(listing: &Listing) -> Station {
+        Station {
+            name: Some(sanitize(&listing.name)).filter(|name| !name.is_empty()),
+            group: listing.group.to_string(),
+            station: listing.station.to_string(),
+            sent_by: sanitize(&listing.leader),
+            title: sanitize(&listing.title),
+            artist: sanitize(&listing.artist),
+            listeners: Some(listing.listeners.into()),
+            key: listing.has_key,
+        }
+    }
+}
+
+fn table(stations: &[Station]) -> String {
+    let mut rows = vec![["name", "group", "rooms", "passphrase", "playing"].map(String::from)];
+    rows.extend(stations.iter().map(|station| {
+        [
+            station.name.as_deref().unwrap_or("–").into(),
+            station.group.clone(),
+            station
+                .listeners
+                .map_or("–".into(), |count| count.to_string()),
+            if station.key { "yes" } else { "no" }.into(),
+            title_of(&station.title, &station.artist),
+        ]
+    }));
+    columns(&rows)
+}
