@@ -1,6 +1,6 @@
 //! The list of commands, with their help texts, and the dispatch to the function of each.
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 
 use super::args::schedule::ScheduleArgs;
 use super::args::{
@@ -377,7 +377,7 @@ pub(super) fn run(
             };
             change(QueueCommand::Repeat(mode), console)
         }
-        Command::Setup(args) => setup::run(args, source),
+        Command::Setup(args) => setup::run(Cli::command(), args, source),
     }
 }
 

@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::{Arg, CommandFactory, FromArgMatches};
+use clap::{Arg, FromArgMatches};
 
 use super::args::{CommonArgs, SetupArgs};
-use super::commands::Cli;
 use super::io::print;
 use super::node::network_config;
 use super::settings::{Settings, Source};
@@ -20,7 +19,11 @@ use lanradio_sys::system::files::settings_folders;
 const NETWORK_FLAGS: [&str; 4] = ["group", "interface", "peer", "ttl"];
 
 /// Runs `setup`, and prints the web page's address.
-pub(super) fn run(args: &SetupArgs, source: &dyn Fn(&str) -> Source) -> Result<(), AppError> {
+pub(super) fn run(
+    cli: clap::Command,
+    args: &SetupArgs,
+    source: &dyn Fn(&str) -> Source,
+) -> Result<(), AppError> {
     let [folder, _] = settings_folders();
     let folder = folder.unwrap_or_default();
     let settings_path = folder.join(settings_files::NAME);
@@ -29,7 +32,7 @@ pub(super) fn run(args: &SetupArgs, source: &dyn Fn(&str) -> Source) -> Result<(
     let answers = answers(args, source)?;
     let files = settings_files::read().map_err(|error| AppError::Files(error.to_string()))?;
     let system_file = files.into_iter().find(|(path, _)| *path == settings_path);
-    let service = service_args(system_file.as_slice(), source)?;
+    let service = service_args(cli, system_file.as_slice(), source)?;
     let config = ServiceConfig {
         network: NetworkConfig {
             events: None,
@@ -74,10 +77,10 @@ fn answers(args: &SetupArgs, source: &dyn Fn(&str) -> Source) -> Result<Answers,
 
 /// The flags that the service gets from `files`. Only the variables for the network apply too, because the others are answers.
 fn service_args(
+    cli: clap::Command,
     files: &[(PathBuf, String)],
     source: &dyn Fn(&str) -> Source,
 ) -> Result<CommonArgs, AppError> {
-    let cli = Cli::command();
     let settings = Settings::parse(files, &cli).map_err(AppError::Refused)?;
     let limit_variables = |flag: Arg| {
         let id = flag.get_id().as_str();
@@ -99,15 +102,18 @@ fn service_args(
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
+    use clap::{CommandFactory, Parser};
 
-    use super::super::commands::Command;
+    use super::super::commands::{Cli, Command};
     use super::*;
 
     #[test]
     fn service_is_looked_for_with_the_settings_of_listen() {
         let text = "peer = hall\n[listen]\ninterface = eth1\nno-key\n[send]\ninterface = eth2\n";
-        let args = service_args(&[("a.conf".into(), text.into())], &|_| Source::Default).unwrap();
+        let args = service_args(Cli::command(), &[("a.conf".into(), text.into())], &|_| {
+            Source::Default
+        })
+        .unwrap();
         assert_eq!(args.interface.as_deref(), Some("eth1"));
         assert_eq!(args.peer, ["hall"]);
         assert!(args.no_key);
