@@ -190,7 +190,6 @@ impl MusicSource {
 
     /// Stops listing songs, because a user has stopped the station.
     pub(crate) fn handle_stop(&mut self) {
-        self.requests.cancel_opening();
         self.is_stopped = true;
         if let Some(listing) = &mut self.listing {
             listing.end();

@@ -25,7 +25,7 @@ pub(super) struct Opening {
     song: EntryId,
     item: Item,
     encoder: Encoder,
-    deadline: Instant,
+    began: Instant,
     was_paused: bool,
     /// The latest replacement of the queue when it began.
     replacement: Option<Replacement>,
@@ -54,7 +54,7 @@ impl Opening {
             song,
             item,
             encoder: encoder.map_err(|error| RequestError::System(error.to_string()))?,
-            deadline: now + TIMEOUT,
+            began: now,
             was_paused: node.plan().queue().is_paused(),
             replacement: latest_replacement(node),
         })
@@ -72,7 +72,10 @@ impl Opening {
         // Another node may have had the same request.
         let is_replaced =
             replacement.is_some() && replacement != self.replacement && !queue.knows(self.song);
-        is_paused || is_replaced || node.state() == Some(State::Over(EndReason::Stopped))
+        is_paused
+            || is_replaced
+            || node.state() == Some(State::Over(EndReason::Stopped))
+            || node.stopped_at() > Some(self.began)
     }
 
     /// Whether the address has opened, or why it has not; `None` while it may yet.
@@ -86,7 +89,7 @@ impl Opening {
         let result = self
             .encoder
             .poll_opened()
-            .or_else(|| (now >= self.deadline).then(timed_out))?;
+            .or_else(|| (now >= self.began + TIMEOUT).then(timed_out))?;
         Some(result.map_err(|why| match &self.item.title {
             Some(title) => format!("cannot play {}: {why}", sanitize(title)),
             None => why,

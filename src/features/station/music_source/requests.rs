@@ -104,7 +104,7 @@ impl Requests {
     }
 
     /// Gives up the address that is being opened, because of a later command.
-    pub(super) fn cancel_opening(&mut self) {
+    fn cancel_opening(&mut self) {
         let why = "the music was changed while this address was opening; choose it again";
         self.end_opening(&RequestError::new(ErrorCode::Conflict, why));
     }

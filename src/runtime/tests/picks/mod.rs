@@ -177,8 +177,12 @@ fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
         world.disk.delete("library/x");
         world[bar].fetch_delay = Duration::from_millis(delay_ms);
         let enqueue = world.choose(&["x"], When::Now);
+        // The file fails only after it has interrupted the song.
+        world.disk.set_stalled(true);
         let _answer = world.submit(bar, enqueue);
-        world.run(6.0);
+        world.run(1.0);
+        world.disk.set_stalled(false);
+        world.run(5.0);
         let runs = world[hall].runs();
         assert!(
             matches!(runs[..], [("a", 0, _), ("a", 450.., _)]),
