@@ -287,7 +287,7 @@ pub struct AddUpload(pub Box<Upload>);
 
 impl Request for AddUpload {
     type Response = ();
-    const PERMISSION: Permission = Permission::Read;
+    const PERMISSION: Permission = Permission::AddSongs;
     const SCOPE: Scope = Scope::Site;
 }
 
