@@ -32,6 +32,8 @@ pub(crate) trait Command:
     type Response: Serialize + Schema;
     /// The fields that it accepts without using them, besides those of its group.
     const IGNORED: &[Ignored] = &[];
+    /// The fields that its group ignores, but with which a client would mean something else here, as in `next` with `by`.
+    const REFUSED: &[&str] = &[];
 
     /// Checks the arguments, and only then carries the command out.
     fn handle(
@@ -75,11 +77,11 @@ impl Group {
     };
 }
 
-/// A field that clients of earlier releases may send, and that asks for nothing but what the command does anyway.
+/// A field that clients of earlier releases may send, and without which the change is neither wider nor different.
 #[derive(Clone, Copy)]
 pub(crate) enum Ignored {
-    /// This field, with any value.
-    Any(&'static str),
+    /// These fields, with any value.
+    Any(&'static [&'static str]),
     /// This field, with this value.
     If(&'static str, bool),
 }

@@ -33,6 +33,7 @@ pub(crate) struct Route {
     group: Group,
     fields: Vec<&'static str>,
     ignored: &'static [Ignored],
+    refused: &'static [&'static str],
     handler: Handler,
     /// Adds the command to the OpenAPI description, under a path.
     #[cfg(test)]
@@ -80,6 +81,7 @@ impl Route {
         };
         Route {
             ignored: C::IGNORED,
+            refused: C::REFUSED,
             #[cfg(test)]
             describe: Some(Description::command::<C>),
             ..Route::new(C::PATH.into(), C::GROUP, C::fields(), handler)
@@ -98,6 +100,7 @@ impl Route {
             group,
             fields,
             ignored: &[],
+            refused: &[],
             handler: Arc::new(move |received| Box::pin(handler(received))),
             #[cfg(test)]
             describe: None,
@@ -169,7 +172,7 @@ impl Route {
                 .iter()
                 .chain(self.group.ignored)
                 .any(|ignored| match *ignored {
-                    Ignored::Any(field) => field == name,
+                    Ignored::Any(fields) => fields.contains(&name) && !self.refused.contains(&name),
                     Ignored::If(field, harmless) => field == name && *value == harmless,
                 });
         self.fields.contains(&name) || is_unset || is_ignored

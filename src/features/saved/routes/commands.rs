@@ -17,9 +17,14 @@ use lanradio_core::site::{Edit, SavedEdit};
 /// A body may list many songs. All stations share the playlists and radios, so a station does not narrow a command.
 const SAVED: Group = Group {
     max_bytes: None,
-    ignored: &[Ignored::Any("station"), Ignored::If("queue", false)],
+    ignored: &[Ignored::Any(&["station"]), Ignored::If("queue", false)],
     ..Group::ORDINARY
 };
+
+/// A choice of songs means nothing for a radio, or beside a position.
+const CHOICE: Ignored = Ignored::Any(&[
+    "songs", "album", "artist", "genre", "year", "folder", "find",
+]);
 
 commands! {
     SAVED;
@@ -82,6 +87,7 @@ pub(crate) struct RemoveFromPlaylist {
 impl Command for RemoveFromPlaylist {
     type Request = EditSite;
     type Response = Edited;
+    const IGNORED: &[Ignored] = &[CHOICE];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
@@ -104,6 +110,7 @@ pub(crate) struct MoveInPlaylist {
 impl Command for MoveInPlaylist {
     type Request = EditSite;
     type Response = Edited;
+    const IGNORED: &[Ignored] = &[CHOICE];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         let MoveInPlaylist { name, position, to } = self;
@@ -125,6 +132,7 @@ pub(crate) struct RenamePlaylist {
 impl Command for RenamePlaylist {
     type Request = EditSite;
     type Response = Edited;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["to", "address"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
@@ -163,6 +171,7 @@ pub(crate) struct SaveRadio {
 impl Command for SaveRadio {
     type Request = EditSite;
     type Response = Edited;
+    const IGNORED: &[Ignored] = &[CHOICE, Ignored::Any(&["position", "to"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         // A private address is saved too, because some node may be allowed to play it.
@@ -183,7 +192,7 @@ pub(crate) struct DeleteRadio {
 impl Command for DeleteRadio {
     type Request = EditSite;
     type Response = Edited;
-    const IGNORED: &[Ignored] = &[Ignored::Any("address")];
+    const IGNORED: &[Ignored] = &[CHOICE, Ignored::Any(&["address", "position", "to"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         edit(&cx, SavedEdit::DeleteRadio(self.name)).await

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::rooms::VALUES;
 use super::{apply, station_name};
 use crate::api::command::{Command, Context, Group, Ignored, commands};
 use crate::api::http::response::HttpResult;
@@ -12,7 +13,8 @@ use lanradio_core::site::{Edit, GuestMode};
 /// They apply to all rooms anyway, and until they are changed again.
 const OPTIONS: Group = Group {
     ignored: &[
-        Ignored::Any("all"),
+        VALUES,
+        Ignored::Any(&["all"]),
         Ignored::If("off", false),
         Ignored::If("temporary", false),
     ],
@@ -58,6 +60,7 @@ pub(crate) struct SetMaxVolume {
 impl Command for SetMaxVolume {
     type Request = EditSite;
     type Response = Done;
+    const REFUSED: &[&str] = &["limit", "by", "on", "muted"];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         apply(&cx, Edit::MaxVolume(self.percent)).await
@@ -88,6 +91,7 @@ impl SetGuests {
 impl Command for SetGuests {
     type Request = EditSite;
     type Response = Done;
+    const REFUSED: &[&str] = &["limit"];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         apply(&cx, Edit::Guests(self.mode())).await
@@ -105,6 +109,7 @@ pub(crate) struct SetWishLimit {
 impl Command for SetWishLimit {
     type Request = EditSite;
     type Response = Done;
+    const REFUSED: &[&str] = &["on"];
     const IGNORED: &[Ignored] = &[Ignored::If("on", true)];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {

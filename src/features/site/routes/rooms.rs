@@ -12,9 +12,25 @@ use crate::api::volume::VolumeFields;
 use crate::features::site::request::{EditSite, MoveTemporarily, TestSound};
 use lanradio_core::site::{Edit, Move};
 
-/// A switch of `tune` or `volume` that is off asks for nothing.
+/// The values of the site's commands. Unlike a name, a channel or a device, none of them could select a target.
+pub(super) const VALUES: Ignored = Ignored::Any(&[
+    "percent",
+    "by",
+    "muted",
+    "on",
+    "uploads",
+    "limit",
+    "temporary_station",
+    "delay_ms",
+    "bass_db",
+    "treble_db",
+]);
+
+/// A station does not narrow a command that names its room, and a switch that is off asks for nothing.
 pub(super) const ROOMS: Group = Group {
     ignored: &[
+        VALUES,
+        Ignored::Any(&["station"]),
         Ignored::If("all", false),
         Ignored::If("off", false),
         Ignored::If("temporary", false),
@@ -53,6 +69,8 @@ pub(crate) struct Tune {
 impl Command for Tune {
     type Request = EditSite;
     type Response = Done;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["name"]), Ignored::If("on", true)];
+    const REFUSED: &[&str] = &["on"];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         let station = self.station.map(station_name);
@@ -147,7 +165,8 @@ pub(crate) struct RemoveRoom {
 impl Command for RemoveRoom {
     type Request = EditSite;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("name")];
+    const REFUSED: &[&str] = &["station"];
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["name"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         apply(&cx, Edit::Remove(self.room)).await
@@ -165,7 +184,7 @@ pub(crate) struct PlayChime {
 impl Command for PlayChime {
     type Request = TestSound;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("station")];
+    const REFUSED: &[&str] = &["percent"];
 
     async fn handle(self, cx: Context<TestSound>) -> HttpResult<Done> {
         cx.send(TestSound(self.room)).await.map(|()| Done::PLAIN)

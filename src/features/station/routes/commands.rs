@@ -20,9 +20,11 @@ use lanradio_wire::ids::FRAME_MICROS;
 /// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
 const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 
-/// Playback concerns all rooms of a station anyway.
+/// Another command's value does no harm, unless it could be meant for this one. A `room` or a `song` would narrow the command.
 const PLAYBACK: Group = Group {
-    ignored: &[Ignored::Any("all")],
+    ignored: &[Ignored::Any(&[
+        "all", "percent", "by", "muted", "mode", "to_ms", "by_ms", "before",
+    ])],
     ..Group::ORDINARY
 };
 
@@ -81,6 +83,7 @@ pub(crate) struct Next {
 impl Command for Next {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["by", "to_ms", "by_ms"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Next(self.song.map(|song| song.0))).await
@@ -95,7 +98,8 @@ pub(crate) struct Previous {}
 impl Command for Previous {
     type Request = ChangeQueue;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("song")];
+    const REFUSED: &[&str] = &["by", "to_ms", "by_ms"];
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["song"])];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Previous).await
@@ -113,6 +117,7 @@ pub(crate) struct Play {
 impl Command for Play {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["to_ms", "by_ms", "before"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         let wanted = self.song.map(|song| Change::Play(song.0));
@@ -161,7 +166,7 @@ pub(crate) struct Pause {}
 impl Command for Pause {
     type Request = ChangeQueue;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("song")];
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["song"])];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Pause).await
@@ -176,6 +181,7 @@ pub(crate) struct Resume {}
 impl Command for Resume {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["to_ms", "by_ms"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Resume).await
@@ -190,7 +196,8 @@ pub(crate) struct Toggle {}
 impl Command for Toggle {
     type Request = ChangeQueue;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("song")];
+    const REFUSED: &[&str] = &["muted", "mode"];
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["song"])];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Toggle).await
@@ -227,6 +234,7 @@ pub(crate) struct Move {
 impl Command for Move {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["by", "to_ms", "by_ms"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         let song = self.song.0;
@@ -243,6 +251,7 @@ pub(crate) struct Clear {}
 impl Command for Clear {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["mode", "before"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Clear).await
@@ -257,6 +266,7 @@ pub(crate) struct Shuffle {}
 impl Command for Shuffle {
     type Request = ChangeQueue;
     type Response = Done;
+    const REFUSED: &[&str] = &["mode", "before"];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
         change(cx, Change::Shuffle).await
@@ -289,6 +299,7 @@ pub(crate) struct Undo {}
 impl Command for Undo {
     type Request = request::Undo;
     type Response = Added;
+    const REFUSED: &[&str] = &["by"];
 
     async fn handle(self, cx: Context<request::Undo>) -> HttpResult<Added> {
         Ok(cx.send(request::Undo { number: cx.number }).await?.into())
@@ -313,6 +324,7 @@ pub(crate) struct SetVolume {
 impl Command for SetVolume {
     type Request = ChangeVolume;
     type Response = Done;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["song"])];
 
     async fn handle(self, cx: Context<ChangeVolume>) -> HttpResult<Done> {
         let change = self.volume.change()?;

@@ -92,7 +92,7 @@ pub(crate) struct UnassignDays {
 impl Command for UnassignDays {
     type Request = EditTimetable;
     type Response = Done;
-    const IGNORED: &[Ignored] = &[Ignored::Any("type"), Ignored::Any("label")];
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["type", "label"])];
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let [days] = self.days.as_slice() else {
@@ -139,6 +139,7 @@ pub(crate) struct SetZone {
 impl Command for SetZone {
     type Request = EditTimetable;
     type Response = Done;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["label"])];
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let zone = zone(&self.zone)?;
@@ -158,6 +159,7 @@ pub(crate) struct SetClock {
 impl Command for SetClock {
     type Request = SetTime;
     type Response = TimeSet;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["label"])];
 
     async fn handle(self, cx: Context<SetTime>) -> HttpResult<TimeSet> {
         let time = Timestamp::from_millisecond(self.unix_ms)
@@ -179,6 +181,7 @@ pub(crate) struct RemoveSound {
 impl Command for RemoveSound {
     type Request = EditTimetable;
     type Response = Done;
+    const IGNORED: &[Ignored] = &[Ignored::Any(&["label"])];
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         edit(&cx, Edit::RemoveSound(self.name), None).await
@@ -199,7 +202,7 @@ impl Command for StartAlarm {
     type Request = EditTimetable;
     type Response = Done;
     const IGNORED: &[Ignored] = &[
-        Ignored::Any("label"),
+        Ignored::Any(&["label"]),
         Ignored::If("enabled", true),
         Ignored::If("on", true),
     ];
@@ -223,9 +226,7 @@ impl Command for ClearAlarm {
     type Request = EditTimetable;
     type Response = Done;
     const IGNORED: &[Ignored] = &[
-        Ignored::Any("label"),
-        Ignored::Any("sound"),
-        Ignored::Any("volume"),
+        Ignored::Any(&["label", "sound", "volume"]),
         Ignored::If("enabled", false),
         Ignored::If("on", false),
     ];

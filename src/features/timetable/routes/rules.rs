@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::work::{self, TIMETABLE, edit};
+use super::work::{self, TIMETABLE, VALUES, edit};
 use crate::api::command::{Command, Context, Group, Ignored, commands};
 use crate::api::error::invalid;
 use crate::api::http::arguments::fields_of;
@@ -15,13 +15,9 @@ use crate::features::timetable::request::{EditTimetable, GetTimetable, Trial, Tr
 use crate::features::timetable::warnings;
 use lanradio_timetable::{Edit, Rule, RuleId};
 
-/// These commands name their rules by id, so a label selects nothing.
+/// These commands name their rules by id, so a rule's label or music selects nothing.
 const RULES: Group = Group {
-    ignored: &[
-        Ignored::If("shuffle", false),
-        Ignored::Any("zone"),
-        Ignored::Any("label"),
-    ],
+    ignored: &[VALUES, Ignored::Any(&["label", "announce", "play"])],
     ..TIMETABLE
 };
 
@@ -201,6 +197,7 @@ pub(crate) struct BellTried {
 impl Command for TryNow {
     type Request = TryRule;
     type Response = Tried;
+    const REFUSED: &[&str] = &["volume", "announce", "play"];
 
     async fn handle(self, cx: Context<TryRule>) -> HttpResult<Tried> {
         let request = TryRule {

@@ -20,12 +20,14 @@ use crate::features::timetable::{problems, warnings};
 use crate::reporting::monitor::problem::Condition;
 use lanradio_timetable::{Edit, Rule, Timetable};
 
-/// What the timetable's commands share. A body may hold the ids of all rules. Released clients send `shuffle` with every command, and
-/// the client's time zone does not change what a command does.
+/// The values of the timetable's commands that could select no rule, day or room.
+pub(super) const VALUES: Ignored = Ignored::Any(&["shuffle", "play_kind", "volume", "zone"]);
+
+/// What the timetable's commands share. A body may hold the ids of all rules.
 pub(super) const TIMETABLE: Group = Group {
     timeout: Timeout::Slow,
     max_bytes: Some(64 << 10),
-    ignored: &[Ignored::If("shuffle", false), Ignored::Any("zone")],
+    ignored: &[VALUES],
 };
 
 /// Limits the blocking threads that work for clients at a time. Further requests wait.

@@ -134,29 +134,37 @@ const REFUSED: &str = r#"
     /dismiss                   | name=bar                                 | its query takes name
 "#;
 
-/// The fields that a command accepts with any value although it does not take them, by a part of its path.
-const HARMLESS: &[(&str, &str)] = &[
-    (
-        "all",
-        "/next /previous /play /seek /pause /resume /toggle /remove /move /clear /shuffle /repeat /undo",
-    ),
-    (
-        "all",
-        "/site/name /site/max-volume /site/guests /site/wish-limit /site/unicast /site/remove-station",
-    ),
-    ("song", "/previous /pause /toggle"),
-    ("name", "/site/remove"),
-    ("station", "/playlists /radios /site/test-sound"),
-    ("address", "/radios/delete"),
-    (
-        "label",
-        "/schedule/remove /schedule/enable /schedule/disable /schedule/try /schedule/remove-day /alarm",
-    ),
-    ("zone", "/schedule /alarm"),
-    ("type", "/schedule/remove-day"),
-    ("sound", "/alarm/clear"),
-    ("volume", "/alarm/clear"),
-];
+/// The fields that commands accept with any value although they do not take them, those commands, and the exceptions among them.
+const HARMLESS: &str = "
+    all percent       | PLAYBACK                               |
+    by                | PLAYBACK                               | next previous move undo
+    muted             | PLAYBACK                               | toggle
+    mode              | PLAYBACK                               | toggle clear shuffle
+    to_ms by_ms       | PLAYBACK                               | next previous play resume move
+    before            | PLAYBACK                               | play clear shuffle
+    song              | previous pause toggle volume           |
+    all               | OPTIONS                                |
+    station           | site playlists radios                  | OPTIONS site/remove
+    name              | site/remove site/tune                  |
+    percent           | site                                   | site/test-sound
+    by muted          | site                                   | site/max-volume
+    on                | site                                   | site/max-volume site/wish-limit site/tune
+    limit             | site                                   | site/max-volume site/guests
+    position to       | radios                                 |
+    address to        | radios playlists/rename                |
+    volume            | schedule alarm                         | schedule/try
+    label             | schedule alarm                         | schedule/silence
+    type              | schedule/remove-day                    |
+    sound             | alarm/clear                            |
+    announce play                                        | schedule/remove schedule/enable schedule/disable |
+    shuffle play_kind zone                               | schedule alarm                                   |
+    uploads temporary_station delay_ms bass_db treble_db | site                                             |
+    songs album artist genre year folder find            | radios playlists/remove playlists/move           |
+";
+const PLAYBACK: &str =
+    "next previous play seek pause resume toggle remove move clear shuffle repeat undo volume";
+const OPTIONS: &str =
+    "site/name site/max-volume site/guests site/wish-limit site/unicast site/remove-station";
 
 #[test]
 fn every_command_makes_its_request_with_the_described_permission() {
@@ -190,11 +198,8 @@ fn field_of_another_command_is_refused_unless_it_is_null_or_harmless() {
         let name = name_of(path);
         let [_, body, _] = rows(OBEYED).find(|row| row[0] == name).unwrap();
         for field in &all {
-            let is_harmless = HARMLESS.iter().any(|(known, paths)| {
-                known == field
-                    && paths
-                        .split(' ')
-                        .any(|path| format!("/{name}/").starts_with(&format!("{path}/")))
+            let is_harmless = rows(HARMLESS).any(|[fields, commands, except]| {
+                is_among(field, fields) && is_among(name, commands) && !is_among(name, except)
             });
             let outcome = server.post(path, &with(body, field, json!("x")));
             if fields(operation).contains(field) {
@@ -347,6 +352,15 @@ fn rows(table: &str) -> impl Iterator<Item = [&str; 3]> {
             .try_into()
             .unwrap()
     })
+}
+
+/// Whether `list` has this name, or the folder of its path.
+fn is_among(name: &str, list: &str) -> bool {
+    let list = list
+        .replace("PLAYBACK", PLAYBACK)
+        .replace("OPTIONS", OPTIONS);
+    list.split(' ')
+        .any(|one| format!("{name}/").starts_with(&format!("{one}/")))
 }
 
 fn with(body: &str, field: &str, value: Value) -> String {
