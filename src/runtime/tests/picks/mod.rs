@@ -180,9 +180,18 @@ fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
         // The file fails only after it has interrupted the song.
         world.disk.set_stalled(true);
         let _answer = world.submit(bar, enqueue);
-        world.run(1.0);
+        world.until("the interruption", |world| {
+            world[bar]
+                .member()
+                .engine
+                .node()
+                .plan()
+                .queue()
+                .cued()
+                .is_some()
+        });
         world.disk.set_stalled(false);
-        world.run(5.0);
+        world.run(6.0);
         let runs = world[hall].runs();
         assert!(
             matches!(runs[..], [("a", 0, _), ("a", 450.., _)]),
