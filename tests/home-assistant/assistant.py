@@ -25,11 +25,24 @@ homeassistant:
   media_dirs:
     local: MEDIA_FOLDER
 zeroconf:
+conversation:
+diagnostics:
+automation:
+  - triggers: [{{trigger: event, event_type: bedtime}}]
+    actions:
+      - action: media_player.turn_off
+        target:
+          entity_id: media_player.automated
 logger:
   default: warning
   logs:
     custom_components.lanradio: info
 """
+
+
+def to(action, players, **data):
+    """Return a step of a script."""
+    return {"action": f"media_player.{action}", "data": {"entity_id": players, **data}}
 
 
 class ActionError(Exception):
@@ -124,6 +137,9 @@ class Assistant:
             service=service,
             service_data={"entity_id": entity_id, **data},
         )
+
+    def script(self, *steps):
+        self.command("execute_script", sequence=steps)
 
     def state(self, entity_id):
         """Return the attributes of an entity together with its state."""

@@ -75,13 +75,19 @@ def ha(building, assistant, first_setup):
     return assistant
 
 
+@pytest.fixture(scope="session")
+def numbers():
+    """Return unused numbers, since Home Assistant remembers even a deleted room."""
+    return iter(range(20, 100))
+
+
 @pytest.fixture
-def make_box(tmp_path, bridge):
+def make_box(tmp_path, bridge, numbers):
     """Return a function that adds a further computer for one test."""
     boxes = []
 
     def make(name, passphrase, *flags):
-        box = Box(tmp_path, name, 20 + len(boxes), flags)
+        box = Box(tmp_path, name, next(numbers), flags)
         boxes.append(box)
         box.set_passphrase(passphrase)
         box.power_on()

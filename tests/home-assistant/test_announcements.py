@@ -161,6 +161,20 @@ def test_speech_just_after_a_power_loss_is_played_once(ha, building, voice):
     assert (len(first), second) == (1, first)
 
 
+def test_announcement_with_a_volume_plays_with_a_warning(ha, building, voice):
+    hall = building.hall
+    earlier = len(played(hall))
+    ha.act(
+        "play_media",
+        hall.player,
+        media_content_type="music",
+        media_content_id=f"media-source://tts/{voice}?message=Hello",
+        extra={"volume": 20},
+    )
+    until(lambda: played(hall)[earlier:])
+    assert f"{hall.player} announces at the room's volume" in ha.log.read_text()
+
+
 def test_failed_announcement_says_why(ha, building):
     for media_id, message in [
         (f"{URL}/manifest.json", "service_validation_error: .*lanradio: "),

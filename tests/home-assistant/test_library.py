@@ -2,6 +2,7 @@
 
 import pytest
 
+from assistant import ActionError
 from building import ALBUM, ARTIST, TITLES
 from waiting import until
 
@@ -75,6 +76,45 @@ def test_search_finds_songs_and_albums(ha, building):
     songs = hall.get("queue")["songs"]
     upcoming = [song["title"] for song in songs if song["state"] != "played"]
     assert upcoming == ["First", "Fourth", *TITLES[1:]]
+
+
+def test_search_puts_the_best_name_first_whatever_its_accents(ha, building):
+    hall = building.hall
+    hall.post("playlists/save", name="Café Noir", find="third")
+    hall.post("radios/save", name="Radio Zürich", address="http://radio.invalid/")
+    until(lambda: search(ha, hall.player, "zurich"))
+    for words, kind, title in [
+        ("edith", "artist", ARTIST),
+        ("edith noise", "artist", ARTIST),
+        ("hiss and hum", "album", ALBUM),
+        ("cafe noir", "playlist", "Café Noir"),
+        ("zurich", "radio", "Radio Zürich"),
+    ]:
+        best = search(ha, hall.player, words)[0]
+        assert (best["media_content_type"], best["title"]) == (kind, title)
+    assert search(ha, hall.player, "cafe noir", media_filter_classes=["album"]) == []
+
+
+def test_assist_plays_a_saved_playlist(ha, building):
+    building.hall.post("playlists/save", name="Dinner", find="third")
+    until(lambda: search(ha, building.hall.player, "dinner"))
+    answer = ha.command("conversation/process", text="play Dinner on kitchen")
+    assert answer["response"]["response_type"] == "action_done", answer
+    ha.expect(building.kitchen.player, media_title="Third")
+
+
+def test_album_and_track_play_by_name(ha, building):
+    def play(kind, name):
+        ha.act("play_media", player, media_content_type=kind, media_content_id=name)
+
+    player = building.hall.player
+    play("track", "third")
+    ha.expect(player, media_title="Third")
+    play("album", ALBUM)
+    ha.expect(player, media_title="First")
+    assert building.hall.get("queue")["waiting"] == len(TITLES) - 1
+    with pytest.raises(ActionError, match='no album "polka"'):
+        play("album", "polka")
 
 
 def test_thumbnail_id_cannot_be_a_path(ha, building):

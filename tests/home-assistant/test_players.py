@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from assistant import ActionError
+from assistant import ActionError, to
 from building import ALBUM, ARTIST, SONG_S, TITLES
 from waiting import until
 
@@ -14,11 +14,6 @@ def position_s(player):
     """Return the position that Home Assistant's frontend would show now."""
     since = datetime.fromisoformat(player["media_position_updated_at"])
     return player["media_position"] + (datetime.now(UTC) - since).total_seconds()
-
-
-def to(action, players, **data):
-    """Return a step of a script."""
-    return {"action": f"media_player.{action}", "data": {"entity_id": players, **data}}
 
 
 def play_elsewhere(box):
@@ -76,7 +71,8 @@ def test_playback_commands_reach_the_station(ha, building):
 
 
 def test_action_on_all_rooms_of_a_station_runs_once(ha, building):
-    hall, players = building.hall, [box.player for box in building.boxes]
+    # Only the computer that takes a song is sure to list it when the action ends.
+    serving, players = building.serving(), [box.player for box in building.boxes]
     for action, title in [
         ("next", "Second"),
         ("next", "Third"),
@@ -87,11 +83,11 @@ def test_action_on_all_rooms_of_a_station_runs_once(ha, building):
             ha.act("media_player.media_pause", players)
             ha.act("media_player.media_seek", players, seek_position=0)
         ha.act(f"media_player.media_{action}_track", players)
-        until(lambda title=title: hall.title() == title)
-    total = hall.get("queue")["total"]
+        until(lambda title=title: serving.title() == title)
+    total = serving.get("queue")["total"]
     song = {"media_content_type": "music", "media_content_id": "first"}
     ha.act("media_player.play_media", players, enqueue="add", **song)
-    assert (hall.title(), hall.get("queue")["total"]) == ("Second", total + 1)
+    assert (serving.title(), serving.get("queue")["total"]) == ("Second", total + 1)
 
 
 def test_action_on_two_stations_reaches_both(ha, building):
@@ -132,7 +128,7 @@ def test_room_that_is_off_leaves_the_others_music_alone(ha, building):
     until(lambda: kitchen.title() == TITLES[2])
 
 
-def test_play_switches_a_room_on_and_resumes_its_station(ha, building):
+def test_play_switches_a_room_on_and_resumes_no_other_room(ha, building):
     hall = building.hall
     play_elsewhere(building.terrace)
     hall.post("site/tune", room="hall", station="jazz")
@@ -141,8 +137,60 @@ def test_play_switches_a_room_on_and_resumes_its_station(ha, building):
         hall.post(f"stations/{station}/pause")
     ha.act("turn_off", hall.player)
     ha.act("media_play", hall.player)
+    ha.expect(hall.player, source="jazz", state="paused")
+    assert building.terrace.get("queue")["paused"]
+
+    ha.act("media_player.turn_off", [hall.player, building.terrace.player])
+    ha.act("media_play", hall.player)
     ha.expect(hall.player, source="jazz", state="playing")
     assert building.kitchen.get("queue")["paused"]
+
+
+def test_asking_for_a_state_that_holds_succeeds(ha, building):
+    players, terrace = [box.player for box in building.boxes], building.terrace
+    terrace.post("site/tune", room="terrace", station="silence")
+    ha.expect(terrace.player, state="idle")
+    ha.script(
+        to("turn_on", players),
+        to("media_play", players),
+        to("unjoin", terrace.player),
+        to("select_source", terrace.player, source="silence"),
+        to("join", building.hall.player, group_members=[building.kitchen.player]),
+        to("repeat_set", players, repeat="off"),
+        to("shuffle_set", players, shuffle=False),
+        *2 * [to("clear_playlist", players)],
+        *2 * [to("media_pause", players)],
+        to("media_stop", players),
+        *2 * [to("turn_off", terrace.player)],
+    )
+    ha.expect(building.hall.player, state="paused", media_title=TITLES[0])
+    ha.expect(terrace.player, state="off")
+
+
+def test_shuffle_repeat_and_clear_change_the_rooms_own_queue(ha, building):
+    box, other = building.others(building.serving())
+    untouched = other.upcoming()
+    songs = [song["id"] for song in box.get("library/songs")["songs"]] * 5
+    box.post("site/tune", room=box.name, station="mix")
+    box.post("stations/mix/enqueue", songs=songs, when="replace")
+    ha.expect(box.player, source="mix", state="playing", repeat="off", shuffle=False)
+    until(lambda: len(box.upcoming()) == len(songs))
+    before = box.upcoming()
+    ha.act("shuffle_set", box.player, shuffle=True)
+    until(lambda: box.upcoming() != before)
+    assert sorted(box.upcoming()) == sorted(before)
+
+    for mode in ["one", "all"]:
+        ha.act("repeat_set", box.player, repeat=mode)
+        ha.expect(box.player, repeat=mode)
+        assert box.get("queue")["repeat"] == mode
+    ha.expect(other.player, repeat="off")
+    box.post("repeat", mode="off")
+    ha.expect(box.player, repeat="off")
+
+    ha.act("clear_playlist", box.player)
+    until(lambda: box.upcoming() == before[:1])
+    assert other.upcoming() == untouched
 
 
 def test_volume_and_mute_change_one_room(ha, building):

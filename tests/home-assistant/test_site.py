@@ -60,6 +60,52 @@ def test_only_a_room_that_has_left_can_be_deleted(ha, building, make_box):
     delete("laptop")
 
 
+@pytest.mark.parametrize(
+    ("host", "player"),
+    [("raspberrypi", "media_player.shed"), ("automated", "media_player.automated")],
+)
+def test_new_player_follows_its_first_naming_unless_it_is_in_use(
+    ha, building, make_box, host, player
+):
+    usual = ha.players()
+    box = make_box(host, building.passphrase)
+    ha.expect(box.player, state="playing")
+    speaker = box.room(host)["id"]
+    for name in ["Shed", "Workshop"]:
+        box.post("site/rename", room=speaker, name=name)
+        ha.expect(player, friendly_name=name, state="playing")
+        assert ha.players() == {*usual, player}
+    until(lambda: player in ha.state(building.hall.player)["group_members"])
+    box.shut_down()
+    ha.expect(player, state="unavailable")
+    ha.command("config/device_registry/remove", device_id=ha.devices()[name]["id"])
+
+
+def test_existing_player_keeps_its_id_when_its_room_is_named(ha, building):
+    kitchen = building.kitchen
+    speaker = kitchen.room("kitchen")["id"]
+    try:
+        kitchen.post("site/rename", room=speaker, name="Galley")
+        ha.expect(kitchen.player, friendly_name="Galley")
+    finally:
+        kitchen.post("site/rename", room=speaker)
+    ha.expect(kitchen.player, friendly_name="kitchen")
+
+
+def test_devices_link_to_the_usual_port(ha, building):
+    for box in building.boxes:
+        link = ha.devices()[box.name]["configuration_url"]
+        assert link.rstrip("/") == f"http://{box.address}:7777"
+
+
+def test_diagnostics_have_the_rooms_but_no_password(ha, building):
+    (entry,) = ha.entries()
+    report = ha.rest("GET", f"/api/diagnostics/config_entry/{entry['entry_id']}")
+    names = {room["name"] for room in report["data"]["site"]["rooms"]}
+    assert names == {box.name for box in building.boxes}
+    assert not building.passphrase or building.hall.password not in str(report)
+
+
 def test_room_of_a_release_before_sites_is_left_out(building, monkeypatch):
     monkeypatch.syspath_prepend(COMPONENTS / "lanradio")
     building.power_on()

@@ -1,4 +1,4 @@
-"""Music from URLs that lead to private addresses."""
+"""Music from Home Assistant's media folder, and from other private addresses."""
 
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import shutil
@@ -7,11 +7,12 @@ import time
 
 import pytest
 
-from assistant import NAMED_URL, ActionError
-from building import ARTIST, BRIDGE_ADDRESS, NAS_NAME, TITLES
+from assistant import NAMED_URL, URL, ActionError
+from building import ARTIST, BRIDGE_ADDRESS, NAS_NAME, TITLES, run
 from waiting import until
 
-MEDIA_ID = "media-source://media_source/local/song.flac"
+MY_MEDIA = "media-source://media_source/local"
+MEDIA_ID = f"{MY_MEDIA}/song.flac"
 OWN_URL = f"{NAMED_URL}/media/local/song.flac"
 REMEDY = "--allow-private-addresses"
 
@@ -44,14 +45,44 @@ def play(ha, box, media_id, **data):
     ha.act("play_media", box.player, **data)
 
 
+def test_own_media_is_uploaded_once_and_plays_on_the_rooms_station(ha, building):
+    serving = building.serving()
+    box, other = building.others(serving)
+    before = other.upcoming()
+    ffmpeg = ["ffmpeg", "-nostdin", "-loglevel", "error", "-f", "lavfi", "-i"]
+    run(*ffmpeg, "anoisesrc=duration=60", ha.media / "Été 1.flac")
+    box.post("site/tune", room=box.name, station="files")
+    ha.expect(box.player, source="files")
+    try:
+        play(ha, box, f"{MY_MEDIA}/Été 1.flac")
+        ha.expect(box.player, state="playing", media_title="Été 1")
+        until(lambda: (box.get("queue")["position_ms"] or 0) > 1000)
+        play(ha, box, f"{MY_MEDIA}/Été 1.flac", enqueue="add")
+        until(lambda: len(box.upcoming()) == 2)
+        assert serving.get("library/uploads")["total"] == 1
+        assert other.upcoming() == before
+    finally:
+        for song in serving.get("library/uploads")["songs"]:
+            serving.post("library/uploads/remove", song=song["id"])
+
+
+def test_own_media_that_cannot_play_leaves_the_queue_alone(ha, building):
+    before = building.hall.upcoming()
+    (ha.media / "text.mp3").write_text("no sound")
+    for name, message in [("text.mp3", "lanradio: .*audio"), ("no.mp3", "Cannot read")]:
+        with pytest.raises(ActionError, match=message):
+            play(ha, building.hall, f"{MY_MEDIA}/{name}", enqueue="replace")
+    assert building.hall.upcoming() == before
+
+
 @pytest.mark.usefixtures("nas_url")
-def test_own_media_is_refused_before_the_queue_changes(ha, building):
+def test_own_url_is_refused_before_the_queue_changes(ha, building):
     hall = building.hall
     before = hall.upcoming()
-    for media_id in [MEDIA_ID, OWN_URL]:
+    for url in [f"{URL}/media/local/song.flac", OWN_URL]:
         for enqueue in ["add", "next", "play", "replace"]:
             with pytest.raises(ActionError, match=REMEDY):
-                play(ha, hall, media_id, enqueue=enqueue)
+                play(ha, hall, url, enqueue=enqueue)
             assert hall.upcoming() == before
 
 
@@ -75,6 +106,8 @@ def test_private_names_play_where_they_are_allowed(
     # The computer that takes the request fetches the stream.
     ha.connect_to(study)
     ha.expect(study.player, state="idle", source="own")
+    # A room with a fixed station is always on.
+    ha.act("turn_on", study.player)
 
     play(ha, study, OWN_URL)
     ha.expect(study.player, state="playing", media_title=TITLES[3])

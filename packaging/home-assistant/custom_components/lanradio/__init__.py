@@ -6,6 +6,7 @@ from homeassistant.core import HomeAssistant
 from homeassistant.helpers import device_registry as dr
 
 from .coordinator import LanradioConfigEntry, SiteCoordinator
+from .naming import async_follow_first_naming
 
 PLATFORMS = [Platform.BINARY_SENSOR, Platform.MEDIA_PLAYER, Platform.SWITCH]
 
@@ -16,6 +17,7 @@ async def async_setup_entry(hass: HomeAssistant, entry: LanradioConfigEntry) -> 
     await coordinator.async_config_entry_first_refresh()
     entry.runtime_data = coordinator
     await hass.config_entries.async_forward_entry_setups(entry, PLATFORMS)
+    async_follow_first_naming(hass, entry)
     entry.async_create_background_task(hass, coordinator.async_follow(), "events")
     return True
 

@@ -11,12 +11,8 @@ from homeassistant.config_entries import ConfigEntry
 from homeassistant.core import HomeAssistant
 
 from .api import Client, Room
-from .const import LOGGER
+from .const import GATHER_S, LOGGER
 from .media import async_download, async_resolve
-
-# The calls of one action start together. This wait, after the download, also lets
-# those of a player group or of parallel actions join.
-GATHER_S = 0.05
 
 
 @dataclass(frozen=True)
@@ -55,8 +51,8 @@ class Announcer:
 
     async def _async_send(self, sound: Sound, entity_id: str) -> None:
         try:
-            url = await async_resolve(self._hass, sound.media_id, entity_id)
-            file = await async_download(self._hass, url)
+            media = await async_resolve(self._hass, sound.media_id, entity_id)
+            file = await async_download(self._hass, media.url)
             await asyncio.sleep(GATHER_S)
         finally:
             rooms, _ = self._gathering.pop(sound)

@@ -10,3 +10,7 @@ LOGGER = logging.getLogger(__package__)
 CONF_PAGES: Final = "pages"
 
 DEFAULT_PORT: Final = 7777
+
+# The calls of one action start together. This wait also lets those of a player group
+# or of parallel actions join.
+GATHER_S: Final = 0.05

@@ -4,14 +4,17 @@ A room has no lasting id of its own, so its device is keyed by one of its speake
 It keeps that key when further speakers join it.
 """
 
+from yarl import URL
+
 from homeassistant.config_entries import ConfigEntry
 from homeassistant.core import HomeAssistant, callback
 from homeassistant.helpers import device_registry as dr
 
 from .api import Room, Site
-from .const import DOMAIN
+from .const import DEFAULT_PORT, DOMAIN
 
 MANUFACTURER = "lanradio"
+STATION_PORTS = range(5004, 5036)
 
 
 @callback
@@ -53,7 +56,7 @@ def async_update_devices(
         registry.async_get_or_create(
             config_entry_id=entry.entry_id,
             identifiers={(DOMAIN, key)},
-            configuration_url=running.page if running else None,
+            configuration_url=_link(running.page) if running else None,
             manufacturer=MANUFACTURER,
             model="Room",
             name=room.name,
@@ -61,6 +64,13 @@ def async_update_devices(
             via_device_id=site_device.id,
         )
     return rooms
+
+
+def _link(page: str | None) -> str | None:
+    """Return a page's usual address. Other computers report a port that changes."""
+    if page is not None and URL(page).port in STATION_PORTS:
+        return str(URL(page).with_port(DEFAULT_PORT))
+    return page
 
 
 def _removed_speakers(site: Site, previous: Site | None) -> set[str]:

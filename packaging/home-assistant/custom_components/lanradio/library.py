@@ -4,6 +4,7 @@ An item's content type is its kind, and its content id is the id, name or path b
 which lanradio knows it. The same pair plays it.
 """
 
+import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 import re
@@ -16,9 +17,11 @@ from homeassistant.components.media_player import (
     MediaType,
     SearchMediaQuery,
 )
+from homeassistant.exceptions import ServiceValidationError
 
 from .api import Client, Json
 from .const import DOMAIN
+from .matching import Match, match
 
 # The content type of the root and of the lists in it.
 LIBRARY = "library"
@@ -30,6 +33,7 @@ RADIO = "radio"
 PAGE_SIZE = "1000"
 SEARCH_SIZE = "50"
 
+ID = re.compile(r"[0-9a-f]{16}")
 COVER_PATH = re.compile(r"/api/v1/library/songs/([0-9a-f]{16})/cover")
 
 
@@ -70,10 +74,12 @@ LISTS = {
 }
 
 
-def choice_of(content_type: str, content_id: str) -> Json:
+async def choice_of(client: Client, content_type: str, content_id: str) -> Json:
     """Return the field of `enqueue` that plays an item, or else finds these words."""
     if content_type == MediaType.TRACK:
-        return {"songs": [content_id]}
+        return {"songs": [await _id_of(client, "songs", content_id)]}
+    if content_type == MediaType.ALBUM:
+        return {"album": await _id_of(client, "albums", content_id)}
     if kind := KINDS_BY_TYPE.get(content_type):
         return {kind.enqueue_field: content_id}
     return {"find": content_id}
@@ -119,20 +125,21 @@ class Library:
     async def search(self, query: SearchMediaQuery) -> list[BrowseMedia]:
         """Return the matches. A voice assistant plays the first, so exact ones lead."""
         words = query.search_query
-        page = await self._client.get("library/search", q=words, limit=SEARCH_SIZE)
-        found = self._items(page)
+        page, playlists, radios = await asyncio.gather(
+            self._client.get("library/search", q=words, limit=SEARCH_SIZE),
+            self._client.get("playlists"),
+            self._client.get("radios"),
+        )
+        saved = self._items(playlists | radios)
+        # Among equal matches, the user's own names come first, and then songs.
+        found = [item for item in saved if match(item.title, words) is not Match.NONE]
+        found += sorted(self._items(page), key=lambda item: item.can_expand)
         if query.media_filter_classes:
             classes = set(query.media_filter_classes)
             if MediaClass.MUSIC in classes:
                 classes.update(kind.media_class for kind in KINDS.values())
             found = [item for item in found if item.media_class in classes]
-        return sorted(
-            found,
-            key=lambda item: (
-                item.title.casefold() != words.casefold(),
-                item.can_expand,
-            ),
-        )
+        return sorted(found, key=lambda item: match(item.title, words))
 
     def _items(self, page: Json) -> list[BrowseMedia]:
         return [
@@ -155,6 +162,24 @@ class Library:
             can_expand=kind.can_expand,
             thumbnail=thumbnail,
         )
+
+
+async def _id_of(client: Client, field: str, id_or_name: str) -> str:
+    """Return the id of a song or an album, and search for it if a name is given."""
+    if ID.fullmatch(id_or_name):
+        return id_or_name
+    page = await client.get("library/search", q=id_or_name, limit=SEARCH_SIZE)
+    if not page[field]:
+        raise ServiceValidationError(
+            translation_domain=DOMAIN,
+            translation_key="not_found",
+            translation_placeholders={
+                "type": KINDS[field].content_type,
+                "name": id_or_name,
+            },
+        )
+    best = min(page[field], key=lambda item: match(item["title"], id_or_name))
+    return str(best["id"])
 
 
 def _directory(content_id: str, title: str) -> BrowseMedia:

@@ -1,6 +1,8 @@
 """Sound from Home Assistant's media sources and from URLs."""
 
+from dataclasses import dataclass
 from ipaddress import ip_address
+from pathlib import Path
 from socket import AF_INET
 
 import aiohttp
@@ -25,18 +27,29 @@ DOWNLOAD_TIMEOUT = aiohttp.ClientTimeout(total=60)
 MAX_SOUND_BYTES = 32 << 20
 
 
-async def async_resolve(hass: HomeAssistant, media_id: str, entity_id: str) -> str:
-    """Return the absolute URL of a media source's item, or of a URL or path."""
+@dataclass(frozen=True)
+class Media:
+    """Where a sound is."""
+
+    url: str
+    # Set if it is a file on Home Assistant's own disk.
+    path: Path | None
+
+
+async def async_resolve(hass: HomeAssistant, media_id: str, entity_id: str) -> Media:
+    """Locate a media source's item, a URL, or a path on Home Assistant's server."""
+    path = None
     if media_source.is_media_source_id(media_id):
         item = await media_source.async_resolve_media(hass, media_id, entity_id)
         media_id = item.url
+        path = item.path
     if not media_id.startswith(("http://", "https://", "/")):
         raise ServiceValidationError(
             translation_domain=DOMAIN,
             translation_key="not_a_url",
             translation_placeholders={"media_id": media_id},
         )
-    return async_process_play_media_url(hass, media_id)
+    return Media(async_process_play_media_url(hass, media_id), path)
 
 
 async def async_private_ip(hass: HomeAssistant, url: str) -> str | None:

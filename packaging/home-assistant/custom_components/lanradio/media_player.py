@@ -13,11 +13,11 @@ from homeassistant.components.media_player import (
     BrowseError,
     BrowseMedia,
     MediaPlayerDeviceClass,
-    MediaPlayerEnqueue,
     MediaPlayerEntity,
     MediaPlayerEntityFeature,
     MediaPlayerState,
     MediaType,
+    RepeatMode,
     SearchError,
     SearchMedia,
     SearchMediaQuery,
@@ -25,7 +25,7 @@ from homeassistant.components.media_player import (
 from homeassistant.config_entries import ConfigEntryState
 from homeassistant.const import Platform
 from homeassistant.core import Event, HomeAssistant, callback
-from homeassistant.exceptions import HomeAssistantError, ServiceValidationError
+from homeassistant.exceptions import ServiceValidationError
 from homeassistant.helpers import device_registry as dr, entity_registry as er
 from homeassistant.helpers.entity_platform import AddConfigEntryEntitiesCallback
 
@@ -35,15 +35,19 @@ from .api import LanradioError, NowPlaying, Room
 from .const import DOMAIN, LOGGER
 from .coordinator import LanradioConfigEntry, SiteCoordinator
 from .devices import async_devices
+from .enqueue import Music
 from .entity import LanradioEntity, unique_id
 from .errors import action_errors, translated
-from .playback import Caller, Music, Playback
+from .playback import Caller, Playback
+from .repeat import RepeatCoordinator
+from .tuner import Tuner
 
 # The calls of one action have to run together in order to be merged.
 PARALLEL_UPDATES = 0
 
 FEATURES = (
     MediaPlayerEntityFeature.BROWSE_MEDIA
+    | MediaPlayerEntityFeature.CLEAR_PLAYLIST
     | MediaPlayerEntityFeature.GROUPING
     | MediaPlayerEntityFeature.MEDIA_ANNOUNCE
     | MediaPlayerEntityFeature.MEDIA_ENQUEUE
@@ -52,22 +56,20 @@ FEATURES = (
     | MediaPlayerEntityFeature.PLAY
     | MediaPlayerEntityFeature.PLAY_MEDIA
     | MediaPlayerEntityFeature.PREVIOUS_TRACK
+    | MediaPlayerEntityFeature.REPEAT_SET
     | MediaPlayerEntityFeature.SEARCH_MEDIA
     | MediaPlayerEntityFeature.SEEK
+    | MediaPlayerEntityFeature.SHUFFLE_SET
     | MediaPlayerEntityFeature.STOP
+    | MediaPlayerEntityFeature.TURN_ON
     | MediaPlayerEntityFeature.VOLUME_MUTE
     | MediaPlayerEntityFeature.VOLUME_SET
     | MediaPlayerEntityFeature.VOLUME_STEP
 )
 # A room whose own flags fix its station lacks these.
 TUNING_FEATURES = (
-    MediaPlayerEntityFeature.SELECT_SOURCE
-    | MediaPlayerEntityFeature.TURN_OFF
-    | MediaPlayerEntityFeature.TURN_ON
+    MediaPlayerEntityFeature.SELECT_SOURCE | MediaPlayerEntityFeature.TURN_OFF
 )
-
-# A report arrives within this time, even if its computer has just lost power.
-REPORT_TIMEOUT_S = 10
 
 SPEECH_PREFIX = "media-source://tts/"
 
@@ -80,7 +82,8 @@ async def async_setup_entry(
     """Set up a player for each room, now and whenever one appears."""
     coordinator = entry.runtime_data
     announcer = Announcer(hass, entry, coordinator.client)
-    playback = Playback(hass, entry, coordinator.client)
+    playback = Playback(hass, coordinator)
+    repeats = RepeatCoordinator(hass, coordinator)
     added: set[str] = set()
 
     @callback
@@ -88,7 +91,8 @@ async def async_setup_entry(
         if keys := [key for key in coordinator.rooms if key not in added]:
             added.update(keys)
             async_add_entities(
-                RoomPlayer(coordinator, announcer, playback, key) for key in keys
+                RoomPlayer(coordinator, announcer, playback, repeats, key)
+                for key in keys
             )
 
     @callback
@@ -109,6 +113,8 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     _attr_device_class = MediaPlayerDeviceClass.SPEAKER
     _attr_media_content_type = MediaType.MUSIC
     _attr_name = None
+    # Shuffling reorders the queue once, and is not a mode.
+    _attr_shuffle = False
     _attr_volume_step = 0.05
 
     def __init__(
@@ -116,12 +122,15 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
         coordinator: SiteCoordinator,
         announcer: Announcer,
         playback: Playback,
+        repeats: RepeatCoordinator,
         key: str,
     ) -> None:
         """Create the player of the room whose device has this key."""
         super().__init__(coordinator, coordinator.config_entry, key, is_room=True)
         self._announcer = announcer
         self._playback = playback
+        self._repeats = repeats
+        self._tuner = Tuner(coordinator)
         self._client = coordinator.client
         self._library = library.Library(self._client, self.get_browse_image_url)
         self._key = key
@@ -159,6 +168,8 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
         self._attr_is_volume_muted = room.muted
         self._attr_source = stations.source_of(site, room.station)
         self._attr_source_list = list(stations.sources(site))
+        mode = self._repeats.data.get(station.name) if station else None
+        self._attr_repeat = RepeatMode(mode) if mode else None
         self._update_media(self._playing)
 
     def _update_media(self, playing: NowPlaying | None) -> None:
@@ -206,8 +217,11 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
 
     @override
     async def async_added_to_hass(self) -> None:
-        """Let the other players list a new or renamed one in their groups."""
+        """Follow the repeat modes, and let the other players list this one."""
         await super().async_added_to_hass()
+        self.async_on_remove(
+            self._repeats.async_add_listener(self._handle_coordinator_update)
+        )
         # During set-up, the first event does that for all players at once.
         if self.coordinator.config_entry.state is ConfigEntryState.LOADED:
             self.hass.loop.call_soon(self.coordinator.async_update_listeners)
@@ -215,12 +229,13 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     @override
     async def async_turn_on(self) -> None:
         """Switch the room on, with the station that it had."""
-        await self._async_switch(on=True)
+        if self._room.movable:
+            await self._tuner.async_switch(self._room, on=True)
 
     @override
     async def async_turn_off(self) -> None:
         """Switch the room off. Its station plays on in other rooms."""
-        await self._async_switch(on=False)
+        await self._tuner.async_switch(self._room, on=False)
 
     @override
     async def async_set_volume_level(self, volume: float) -> None:
@@ -237,8 +252,10 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     @override
     async def async_select_source(self, source: str) -> None:
         """Tune the room to a station."""
-        sources = stations.sources(self.coordinator.data)
-        if source not in sources:
+        site = self.coordinator.data
+        sources = stations.sources(site)
+        # A scene may name a room's own station that has ended since.
+        if source not in sources and not stations.is_own_station(site, source):
             raise ServiceValidationError(
                 translation_domain=DOMAIN,
                 translation_key="unknown_source",
@@ -247,8 +264,7 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
                     "sources": ", ".join(sources),
                 },
             )
-        with action_errors():
-            await self._client.tune(self._room, sources[source])
+        await self._async_move(self._room, sources.get(source, source))
 
     @override
     async def async_join_players(self, group_members: list[str]) -> None:
@@ -263,25 +279,24 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
         station = self._room.station
         joining = {self._room, *(rooms[member] for member in group_members)}
         moving = [room for room in joining if not room.plays(station)]
-        with action_errors():
-            await asyncio.gather(*(self._client.tune(room, station) for room in moving))
+        await asyncio.gather(*(self._async_move(room, station) for room in moving))
 
     @override
     async def async_unjoin_player(self) -> None:
         """Tune the room to a station of its own."""
         if len(self.group_members) > 1:
-            site = self.coordinator.data
-            station = stations.own_station(site, self._room)
-            with action_errors():
-                await self._client.tune(
-                    self._room, station, is_new=site.station(station) is None
-                )
+            station = stations.own_station(self.coordinator.data, self._room)
+            await self._async_move(self._room, station)
 
     @override
     async def async_media_play(self) -> None:
         """Switch the room on if it is off, and resume the station that it then has."""
         if self._room.off:
+            before = self.coordinator.data
             await self.async_turn_on()
+            # The station's other rooms were not in this player's group.
+            if before.is_heard(self._room.station):
+                return
         await self._async_control("resume")
 
     @override
@@ -292,23 +307,42 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     @override
     async def async_media_stop(self) -> None:
         """Pause the station, which keeps its queue."""
-        if self.state is MediaPlayerState.PLAYING:
-            await self._async_control("pause")
+        await self._async_control("pause")
 
     @override
     async def async_media_next_track(self) -> None:
         """Skip to the next song."""
-        await self._async_control("next")
+        await self._async_control("next", needs_music=True)
 
     @override
     async def async_media_previous_track(self) -> None:
         """Go back to the previous song."""
-        await self._async_control("previous")
+        await self._async_control("previous", needs_music=True)
 
     @override
     async def async_media_seek(self, position: float) -> None:
         """Jump to a position in the current song."""
-        await self._async_control("seek", to_ms=round(position * 1000))
+        await self._async_control(
+            "seek", needs_music=True, to_ms=round(position * 1000)
+        )
+
+    @override
+    async def async_set_shuffle(self, shuffle: bool) -> None:
+        """Shuffle the upcoming songs once."""
+        if shuffle:
+            await self._async_control("shuffle")
+
+    @override
+    async def async_set_repeat(self, repeat: RepeatMode) -> None:
+        """Set the station's repeat mode."""
+        needs_music = repeat != RepeatMode.OFF
+        await self._async_control("repeat", needs_music=needs_music, mode=repeat)
+        await self._repeats.async_request_refresh()
+
+    @override
+    async def async_clear_playlist(self) -> None:
+        """Remove the upcoming songs. The current one plays to its end."""
+        await self._async_control("clear")
 
     @override
     async def async_play_media(
@@ -317,20 +351,26 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
         """Make an announcement in the room, or play music on its station."""
         # The media browser plays speech without marking it as an announcement.
         if kwargs.get(ATTR_MEDIA_ANNOUNCE) or media_id.startswith(SPEECH_PREFIX):
-            chime = bool(kwargs.get(ATTR_MEDIA_EXTRA, {}).get("chime"))
+            extra = kwargs.get(ATTR_MEDIA_EXTRA, {})
+            # A refusal would silence a doorbell that also rings on other brands.
+            if "volume" in extra:
+                LOGGER.warning(
+                    "%s announces at the room's volume, not at extra.volume",
+                    self.entity_id,
+                )
+            chime = bool(extra.get("chime"))
             with action_errors():
                 await self._announcer.async_announce(
                     Sound(media_id, chime), self._room, self.entity_id
                 )
             return
 
-        enqueue = kwargs.get(ATTR_MEDIA_ENQUEUE)
+        music = Music(media_type, media_id, kwargs.get(ATTR_MEDIA_ENQUEUE))
         with action_errors():
-            await self._playback.async_enqueue(
-                self._caller(), Music(media_type, media_id, enqueue)
-            )
-        is_for_later = enqueue in (MediaPlayerEnqueue.ADD, MediaPlayerEnqueue.NEXT)
-        if self._room.off and not is_for_later:
+            new_station = await self._playback.async_enqueue(self._caller(), music)
+        if new_station is not None:
+            await self._tuner.async_move(self._room, new_station, is_new=True)
+        elif self._room.off and not music.is_for_later:
             await self.async_turn_on()
 
     @override
@@ -396,32 +436,20 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
     def _caller(self) -> Caller:
         return Caller(self.entity_id, self._room, self._context)
 
-    async def _async_control(self, command: str, **fields: int) -> None:
+    async def _async_control(
+        self, command: str, *, needs_music: bool = False, **fields: int | str
+    ) -> None:
         # The station that the room remembers may be playing in other rooms.
         if self._room.off:
             return
         with action_errors():
-            await self._playback.async_control(self._caller(), command, **fields)
+            await self._playback.async_control(
+                self._caller(), command, needs_music=needs_music, **fields
+            )
 
-    async def _async_switch(self, *, on: bool) -> None:
-        """Switch the room, and wait for the report that the next command relies on."""
-        with action_errors():
-            await self._client.switch(self._room, on=on)
-        reported = asyncio.Event()
-        stop_listening = self.coordinator.async_add_listener(reported.set)
-        try:
-            async with asyncio.timeout(REPORT_TIMEOUT_S):
-                while self._room.off == on:
-                    await reported.wait()
-                    reported.clear()
-        except TimeoutError as error:
-            raise HomeAssistantError(
-                translation_domain=DOMAIN,
-                translation_key="not_switched",
-                translation_placeholders={"room": self._room.name},
-            ) from error
-        finally:
-            stop_listening()
+    async def _async_move(self, room: Room, station: str) -> None:
+        is_new = self.coordinator.data.station(station) is None
+        await self._tuner.async_move(room, station, is_new=is_new)
 
     async def _async_browse_sources(self, media_id: str | None) -> BrowseMedia:
         return await media_source.async_browse_media(

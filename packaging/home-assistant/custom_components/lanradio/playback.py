@@ -9,23 +9,17 @@ from collections.abc import Callable, Coroutine, Hashable
 from dataclasses import dataclass
 from typing import Any
 
-from homeassistant.components import media_source
-from homeassistant.components.media_player import MediaPlayerEnqueue as Enqueue
-from homeassistant.config_entries import ConfigEntry
 from homeassistant.core import Context, HomeAssistant
-from homeassistant.exceptions import HomeAssistantError
+from homeassistant.exceptions import ServiceValidationError
 
-from . import library
-from .api import Client, Json, Room
-from .const import DOMAIN
-from .media import async_private_ip, async_resolve, own_url_at
+from . import stations
+from .api import RefusedError, Room
+from .const import DOMAIN, GATHER_S
+from .coordinator import SiteCoordinator
+from .enqueue import Enqueuer, Music
 
-WHEN = {
-    Enqueue.ADD: "end",
-    Enqueue.NEXT: "next",
-    Enqueue.PLAY: "now",
-    Enqueue.REPLACE: "replace",
-}
+# The refusals of a station that has no music.
+IDLE_CODES = ("nothing_on_air", "nothing_playing")
 
 
 @dataclass(frozen=True)
@@ -38,93 +32,97 @@ class Caller:
     context: Context | None
 
 
-@dataclass(frozen=True)
-class Music:
-    """What `play_media` adds to the queue."""
-
-    media_type: str
-    # The unresolved id, because it may resolve to another URL for each player.
-    media_id: str
-    enqueue: Enqueue | None
+# The rooms that share a request, by the ids of their players.
+type Targets = dict[str, Room]
 
 
 class Playback:
     """Merges the playback commands of a site's players."""
 
-    def __init__(self, hass: HomeAssistant, entry: ConfigEntry, client: Client) -> None:
-        """Send commands through `client`."""
-        self._hass = hass
-        self._entry = entry
-        self._client = client
-        self._running: dict[Hashable, tuple[set[str], asyncio.Task[None]]] = {}
+    def __init__(self, hass: HomeAssistant, coordinator: SiteCoordinator) -> None:
+        """Send commands through the coordinator's client."""
+        self._coordinator = coordinator
+        self._enqueuer = Enqueuer(hass, coordinator.client)
+        self._commands = SharedRequests[None](coordinator)
+        self._additions = SharedRequests[str | None](coordinator)
 
-    async def async_control(self, caller: Caller, command: str, **fields: int) -> None:
-        """Send a playback command to the caller's station."""
-        await self._async_share(
-            caller,
-            (command, *fields.items()),
-            lambda: self._client.control(caller.room.station, command, **fields),
+    async def async_control(
+        self, caller: Caller, command: str, *, needs_music: bool, **fields: int | str
+    ) -> None:
+        """Send a playback command to the caller's station.
+
+        The station decides whether it is idle, because the report may be a second old.
+        """
+        client = self._coordinator.client
+        try:
+            await self._commands.async_send(
+                caller,
+                (command, *fields.items()),
+                lambda _: client.control(caller.room.station, command, **fields),
+            )
+        except RefusedError as error:
+            if needs_music or error.code not in IDLE_CODES:
+                raise
+
+    async def async_enqueue(self, caller: Caller, music: Music) -> str | None:
+        """Add music to the caller's station, or else to a new one, and return that."""
+        return await self._additions.async_send(
+            caller, music, lambda targets: self._async_add(caller, music, targets)
         )
 
-    async def async_enqueue(self, caller: Caller, music: Music) -> None:
-        """Add music to the queue of the caller's station."""
-        await self._async_share(caller, music, lambda: self._async_send(caller, music))
+    async def _async_add(
+        self, caller: Caller, music: Music, targets: Targets
+    ) -> str | None:
+        await asyncio.sleep(GATHER_S)
+        site, room = self._coordinator.data, caller.room
+        new_station = None
+        # Rooms that are off are in no group, so they leave the others' queue alone.
+        if all(target.off for target in targets.values()) and site.is_heard(
+            room.station
+        ):
+            if music.is_for_later:
+                raise ServiceValidationError(
+                    translation_domain=DOMAIN,
+                    translation_key="room_is_off",
+                    translation_placeholders={"room": room.name},
+                )
+            new_station = stations.own_station(site, room)
+        station = new_station or room.station
+        await self._enqueuer.async_add(station, music, caller.entity_id)
+        return new_station
 
-    async def _async_share(
+
+class SharedRequests[T]:
+    """The running requests, each of which serves one action on one station."""
+
+    def __init__(self, coordinator: SiteCoordinator) -> None:
+        """Run requests until the coordinator's entry is unloaded."""
+        self._hass = coordinator.hass
+        self._entry = coordinator.config_entry
+        self._running: dict[Hashable, tuple[Targets, asyncio.Task[T]]] = {}
+
+    async def async_send(
         self,
         caller: Caller,
         request: Hashable,
-        send: Callable[[], Coroutine[Any, Any, None]],
-    ) -> None:
+        send: Callable[[Targets], Coroutine[Any, Any, T]],
+    ) -> T:
         """Send a request, or wait for the one that this action has already sent."""
         action = caller.context.id if caller.context else None
         key = (action, caller.room.station.lower(), request)
         # A script's steps share a context, so a player's second call is a new step.
         if key not in self._running or caller.entity_id in self._running[key][0]:
+            targets: Targets = {}
             task = self._entry.async_create_background_task(
-                self._hass, send(), "playback", eager_start=False
+                self._hass, send(targets), "playback", eager_start=False
             )
-            self._running[key] = (set(), task)
+            self._running[key] = (targets, task)
             task.add_done_callback(lambda done: self._forget(key, done))
-        players, task = self._running[key]
-        players.add(caller.entity_id)
+        targets, task = self._running[key]
+        targets[caller.entity_id] = caller.room
         # A caller that is cancelled must not cancel the others' request.
-        await asyncio.shield(task)
+        return await asyncio.shield(task)
 
-    def _forget(self, key: Hashable, task: asyncio.Task[None]) -> None:
+    def _forget(self, key: Hashable, task: asyncio.Task[T]) -> None:
         if key in self._running and self._running[key][1] is task:
             del self._running[key]
-
-    async def _async_send(self, caller: Caller, music: Music) -> None:
-        station = caller.room.station
-        if music.media_id.startswith(("http://", "https://", media_source.URI_SCHEME)):
-            url = await async_resolve(self._hass, music.media_id, caller.entity_id)
-            await self._async_send_url(station, url, music.enqueue or Enqueue.PLAY)
-            return
-        choice = library.choice_of(music.media_type, music.media_id)
-        # As on the web page, a song or a radio only interrupts the queue.
-        is_single = choice.keys() & {"songs", "radio", "find"}
-        default = Enqueue.PLAY if is_single else Enqueue.REPLACE
-        await self._async_add(station, choice, music.enqueue or default)
-
-    async def _async_send_url(self, station: str, url: str, enqueue: Enqueue) -> None:
-        """Add a URL, without losing the queue to one that is refused as private.
-
-        lanradio refuses an IP address at once, but a name only when it plays it.
-        """
-        if ip := await async_private_ip(self._hass, url):
-            if own_url := own_url_at(self._hass, url, ip):
-                url = own_url
-            elif enqueue in (Enqueue.PLAY, Enqueue.REPLACE):
-                if not await self._client.play_stream(station, url):
-                    raise HomeAssistantError(
-                        translation_domain=DOMAIN, translation_key="stream_failed"
-                    )
-                if enqueue == Enqueue.PLAY:
-                    return
-        await self._async_add(station, {"address": url}, enqueue)
-
-    async def _async_add(self, station: str, choice: Json, enqueue: Enqueue) -> None:
-        await self._client.control(
-            station, "enqueue", **choice, when=WHEN[enqueue], keep_wishes=True
-        )

@@ -1,6 +1,7 @@
 """Stations as Home Assistant's sources and groups."""
 
 from itertools import count
+import re
 
 from .api import MAIN_STATION, Room, Site
 
@@ -29,8 +30,16 @@ def own_station(site: Site, room: Room) -> str:
 
     The site remembers every name for ever, so the same few are used again.
     """
+    names = (_own_name(room) + (f" {n}" if n > 1 else "") for n in count(1))
+    return next(name for name in names if not site.is_heard(name))
+
+
+def is_own_station(site: Site, name: str) -> bool:
+    """Return whether `own_station` can give this name to one of the rooms."""
+    unnumbered = re.sub(r" \d+$", "", name).lower()
+    return any(unnumbered == _own_name(room).lower() for room in site.rooms)
+
+
+def _own_name(room: Room) -> str:
     stem = room.name.encode()[:ROOM_NAME_BYTES].decode(errors="ignore").strip()
-    names = (f"{stem} music" + (f" {n}" if n > 1 else "") for n in count(1))
-    return next(
-        name for name in names if not any(other.plays(name) for other in site.rooms)
-    )
+    return f"{stem} music"

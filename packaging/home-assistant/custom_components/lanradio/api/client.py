@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
+from pathlib import Path
 import secrets
 import time
 from typing import Any
@@ -25,6 +26,8 @@ RETRY_FOR_S = 15
 RETRY_DELAY_S = 0.25
 # A stream that has not started by then is of no use.
 START_TIMEOUT_S = 20
+# Every computer lists an upload within this time.
+LISTING_TIMEOUT_S = 15
 
 
 class Client:
@@ -51,10 +54,17 @@ class Client:
                 node.abandon()
             await asyncio.sleep(RETRY_DELAY_S)
 
-    async def tune(self, room: Room, station: str, *, is_new: bool = False) -> None:
-        """Move a room to a station. A new station ends once no room needs it."""
+    async def tune(self, room: Room, station: str, *, is_new: bool) -> None:
+        """Move a room to a station, until the opening hours it leaves start or end.
+
+        A new station ends once no room needs it.
+        """
         await self._command(
-            "site/tune", room=room.id, station=station, temporary_station=is_new
+            "site/tune",
+            room=room.id,
+            station=station,
+            temporary=True,
+            temporary_station=is_new,
         )
 
     async def switch(self, room: Room, *, on: bool) -> None:
@@ -70,8 +80,45 @@ class Client:
         await self._command("site/volume", room=room.id, muted=muted)
 
     async def control(self, station: str, command: str, **fields: Any) -> None:
-        """Send a playback command or `enqueue` to a station."""
+        """Send a playback command to a station."""
         await self._command(_path_of(station, command), **fields)
+
+    async def get_repeat(self, station: str) -> str:
+        """Return a station's repeat mode."""
+        queue = await self.get(_path_of(station, "queue"), limit="0")
+        return str(queue["repeat"])
+
+    async def enqueue(self, station: str, choice: Json, when: str) -> None:
+        """Add music to a station's queue. Guests' wishes stay."""
+        await self.control(station, "enqueue", **choice, when=when, keep_wishes=True)
+
+    async def keep_song(self, path: Path) -> str | None:
+        """Upload a file to the library, and return its id, or None without space."""
+        size_bytes = (await asyncio.to_thread(path.stat)).st_size
+
+        async def upload(node: Node) -> str | None:
+            space = await node.get("library/uploads", {"limit": "1"})
+            if not space["lasting"] or space["free_bytes"] < size_bytes:
+                return None
+            with await asyncio.to_thread(lambda: path.open("rb")) as file:
+                query = [("name", path.name)]
+                kept = await node.upload("library/uploads/add", query, file)
+            return str(kept["id"])
+
+        # A song's id comes from its content, so a second upload adds nothing.
+        return await self._send(upload)
+
+    async def enqueue_upload(self, station: str, song: str, when: str) -> None:
+        """Add a new song, as soon as the station's computer has heard of it."""
+        give_up_at = time.monotonic() + LISTING_TIMEOUT_S
+        while True:
+            try:
+                return await self.enqueue(station, {"songs": [song]}, when)
+            except RefusedError as error:
+                is_unknown = error.code in ("not_in_library", "music_unavailable")
+                if not is_unknown or time.monotonic() > give_up_at:
+                    raise
+            await asyncio.sleep(RETRY_DELAY_S)
 
     async def play_stream(self, station: str, url: str) -> bool:
         """Interrupt the queue for a URL, and return whether it has started.

@@ -24,7 +24,8 @@ class UnsupportedError(LanradioError):
 class RefusedError(LanradioError):
     """lanradio has refused the request. The message is its own sentence."""
 
-    def __init__(self, status: int, message: str) -> None:
-        """Keep the HTTP status with the message."""
+    def __init__(self, status: int, message: str, code: str | None = None) -> None:
+        """Keep the HTTP status and the error code with the message."""
         super().__init__(message)
         self.status = status
+        self.code = code

@@ -68,7 +68,11 @@ class Room:
 
     def plays(self, station: str) -> bool:
         """Return whether the room is running, switched on and tuned to a station."""
-        return self.online and not self.off and _is_same_name(self.station, station)
+        return self.online and self.is_tuned_to(station)
+
+    def is_tuned_to(self, station: str) -> bool:
+        """Return whether the room is switched on and tuned to a station."""
+        return not self.off and _is_same_name(self.station, station)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -152,6 +156,7 @@ class Site:
     stations: tuple[Station, ...]
     problems: tuple[Problem, ...]
     timetable_revision: int
+    has_rules: bool
     clock_trusted: bool
 
     @classmethod
@@ -165,6 +170,7 @@ class Site:
             stations=tuple(map(Station.from_json, site["stations"])),
             problems=tuple(map(Problem.from_json, site["problems"])),
             timetable_revision=site["timetable"]["revision"],
+            has_rules=site["timetable"]["rules"] > 0,
             clock_trusted=site["timetable"]["clock"]["trusted"],
         )
 
@@ -172,6 +178,16 @@ class Site:
     def speakers(self) -> dict[str, Speaker]:
         """Return the speakers of all rooms by their ids."""
         return {speaker.id: speaker for room in self.rooms for speaker in room.speakers}
+
+    def room_of(self, speaker_id: str) -> Room | None:
+        """Return the room that has this speaker."""
+        return next(
+            (room for room in self.rooms if speaker_id in room.speaker_ids), None
+        )
+
+    def is_heard(self, station: str) -> bool:
+        """Return whether any room plays this station."""
+        return any(room.plays(station) for room in self.rooms)
 
     def station(self, name: str) -> Station | None:
         """Return the station of this name, if it is listed."""

@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 from http import HTTPStatus
 import json
 import time
-from typing import Any
+from typing import Any, BinaryIO
 
 import aiohttp
 from aiohttp import hdrs
@@ -118,12 +118,13 @@ class Node:
             return self._parse(await self._read(response))
 
     async def upload(
-        self, path: str, query: list[tuple[str, str]], file: bytes
+        self, path: str, query: list[tuple[str, str]], file: bytes | BinaryIO
     ) -> Json:
         """Send a file."""
+        body = aiohttp.get_payload(file, content_type="application/octet-stream")
         # aiohttp would repeat a PUT by itself.
         async with self._request(
-            hdrs.METH_POST, path, params=query, data=file
+            hdrs.METH_POST, path, params=query, data=body
         ) as response:
             return self._parse(await self._read(response))
 
@@ -167,7 +168,8 @@ class Node:
         if response.status == HTTPStatus.UNAUTHORIZED:
             raise PasswordError(f"{self.url} did not accept the password")
         body = self._parse(await self._read(response))
-        raise RefusedError(response.status, str(body.get("error", response.reason)))
+        message = str(body.get("error", response.reason))
+        raise RefusedError(response.status, message, body.get("code"))
 
     async def _read(self, response: aiohttp.ClientResponse) -> bytes:
         body = bytearray()
