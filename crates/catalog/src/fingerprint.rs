@@ -2,6 +2,8 @@
 //!
 //! It needs only the index, so no file is read for it. A song without a title tag has the name of its file as its title.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use crate::ids::hash;
@@ -20,6 +22,15 @@ impl Fingerprint {
     /// Whether this is the song of the file `other`. Release 16134ff4 did not record sizes, so its songs are recognised by the rest.
     pub(crate) fn matches(self, other: Fingerprint) -> bool {
         self.tags == other.tags && (self.bytes == other.bytes || self.bytes == 0)
+    }
+
+    /// Reads what `Display` has written.
+    pub(crate) fn parse(text: &str) -> Option<Fingerprint> {
+        let (tags, bytes) = text.split_once(' ')?;
+        Some(Fingerprint {
+            tags: u64::from_str_radix(tags, 16).ok()?,
+            bytes: bytes.parse().ok()?,
+        })
     }
 
     pub(crate) fn of(volume: &Volume, row: u32) -> Fingerprint {
@@ -44,5 +55,11 @@ impl Fingerprint {
             tags: hash(text.as_bytes()),
             bytes: volume.supplement.sizes.get(row),
         }
+    }
+}
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:016x} {}", self.tags, self.bytes)
     }
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fingerprint::Fingerprint;
 use crate::ids::SongId;
+use crate::renamed::Renamed;
 use crate::text::{cut, printable};
 use crate::union::Union;
 use crate::volume::Volume;
@@ -38,6 +39,50 @@ pub struct FormerSong {
     generation: u32,
 }
 
+impl FormerSong {
+    /// A song of a backup; `None` unless `fingerprint` comes from [`FormerSong::fingerprint`].
+    pub fn parse(title: &str, artist: &str, fingerprint: &str) -> Option<FormerSong> {
+        Some(FormerSong::new(
+            title,
+            artist,
+            Fingerprint::parse(fingerprint)?,
+        ))
+    }
+
+    /// The text by which any computer recognises the song's file.
+    pub fn fingerprint(&self) -> String {
+        self.fingerprint.to_string()
+    }
+
+    pub(crate) fn of(volume: &Volume, row: u32) -> FormerSong {
+        let artist = volume.name(volume.table.rows[row as usize].artist);
+        FormerSong::new(
+            volume.table.titles.get(row),
+            artist,
+            Fingerprint::of(volume, row),
+        )
+    }
+
+    fn new(title: &str, artist: &str, fingerprint: Fingerprint) -> FormerSong {
+        let label = |text| cut(&printable(text), MAX_LABEL_BYTES).into();
+        FormerSong {
+            title: label(title),
+            artist: label(artist),
+            fingerprint,
+            generation: 0,
+        }
+    }
+}
+
+/// Songs beyond [`MAX_FORMER_SONGS`] are dropped.
+impl FromIterator<(SongId, FormerSong)> for FormerSongs {
+    fn from_iter<I: IntoIterator<Item = (SongId, FormerSong)>>(songs: I) -> FormerSongs {
+        FormerSongs {
+            songs: songs.into_iter().take(MAX_FORMER_SONGS).collect(),
+        }
+    }
+}
+
 impl FormerSongs {
     /// Reads what [`FormerSongs::to_bytes`] wrote. `None` if it is damaged or exceeds a limit.
     pub fn from_bytes(bytes: &[u8]) -> Option<FormerSongs> {
@@ -61,6 +106,11 @@ impl FormerSongs {
         self.songs.get(&id)
     }
 
+    /// The songs, by their ids.
+    pub fn iter(&self) -> impl Iterator<Item = (SongId, &FormerSong)> {
+        self.songs.iter().map(|(id, song)| (*id, song))
+    }
+
     /// True if no song is remembered.
     pub fn is_empty(&self) -> bool {
         self.songs.is_empty()
@@ -69,20 +119,16 @@ impl FormerSongs {
     /// The songs of `volume` that `has_left` selects.
     pub fn of(volume: &Volume, has_left: impl Fn(SongId) -> bool) -> FormerSongs {
         let gone = (0..).zip(volume.ids()).filter(|(_, id)| has_left(*id));
-        let songs = gone.map(|(row, id)| {
-            let artist = volume.name(volume.table.rows[row as usize].artist);
-            let label = |text| printable(cut(text, MAX_LABEL_BYTES)).into();
-            let song = FormerSong {
-                title: label(volume.table.titles.get(row)),
-                artist: label(artist),
-                fingerprint: Fingerprint::of(volume, row),
-                generation: 0,
-            };
-            (id, song)
-        });
+        let songs = gone.map(|(row, id)| (id, FormerSong::of(volume, row)));
         FormerSongs {
             songs: songs.collect(),
         }
+    }
+
+    /// The songs that have lost their ids to `renamed` ones, under the ids that now stand for them.
+    pub fn displaced(old: &Volume, renamed: &Renamed) -> FormerSongs {
+        let song = |id: &SongId| Some((renamed.new_id(*id), FormerSong::of(old, old.row_of(*id)?)));
+        renamed.displaced.iter().filter_map(song).collect()
     }
 
     /// The remembered songs whose tags were edited between two versions of a volume, with their new fingerprints.
@@ -91,8 +137,10 @@ impl FormerSongs {
         if self.is_empty() {
             return FormerSongs::default();
         }
+        // After a renumbering, the file with the same id is another song.
+        let renamed = Renamed::between(old, new);
         let edits = (0..).zip(&old.table.rows).filter_map(|(old_row, song)| {
-            let new_row = new.row_of(SongId(song.id))?;
+            let new_row = new.row_of(renamed.new_id(SongId(song.id)))?;
             let is_edited = old.supplement.stamps.get(old_row)
                 != new.supplement.stamps.get(new_row)
                 && new.table.rows[new_row as usize].frames == song.frames;

@@ -6,7 +6,7 @@ pub(crate) mod search;
 mod tests;
 pub(crate) mod views;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::albums::Albums;
 use crate::credits::Credits;
 use crate::duplicates;
 use crate::files::Files;
-use crate::former::FormerSongs;
+use crate::former::{FormerSong, FormerSongs};
 use crate::ids::{AlbumId, SongId, VolumeId};
 use crate::playlists::Playlists;
 use crate::text::{fold, search_key};
@@ -90,6 +90,29 @@ impl Catalog {
     /// The songs whose ids have left the library, whether or not they are back under another.
     pub fn former(&self) -> &Arc<FormerSongs> {
         &self.former
+    }
+
+    /// What identifies the song with this id on other computers, even if it has left the library.
+    pub fn describe(&self, id: SongId) -> Option<FormerSong> {
+        let Some(found) = self.files.find(&self.union, id.location(), Some(id)) else {
+            return self.former.get(id).cloned();
+        };
+        let entry = self.union.entry(found.entry);
+        Some(FormerSong::of(self.union.volume(entry.volume), entry.row))
+    }
+
+    /// The present ids of those `songs` that the library has, by their old ids.
+    pub fn recognise(&self, songs: &FormerSongs) -> BTreeMap<SongId, SongId> {
+        let found = songs.find_in(&self.union).into_iter();
+        found
+            .map(|(old, entry)| {
+                let song = Song::new(self, entry);
+                (
+                    old,
+                    song.files().find(|file| *file == old).unwrap_or(song.id()),
+                )
+            })
+            .collect()
     }
 
     /// The number of songs. One with several files counts once.
