@@ -177,6 +177,7 @@ mod tests {
             fixed: Default::default(),
             version: None,
             lacks_device: false,
+            replaces: Vec::new(),
             name: name.into(),
             speaker: Speaker {
                 id: SpeakerId(id),

@@ -2,9 +2,9 @@
 //!
 //! This applies the rules in `membership` to a [`Site`], so that the settings of one site stay out of another.
 
-use super::membership::{self, RunningSite};
+use super::membership::{self, BOOTED_WITHIN, RunningSite};
 use super::merges::Replacement;
-use super::{Output, Site};
+use super::{Output, SETTLES_AFTER, Site, origins};
 use lanradio_wire::site::Identity;
 
 impl Site {
@@ -28,6 +28,7 @@ impl Site {
             (None, Some(site)) => self.set_identity(site.identity),
             (None, None) if is_settled && self.presence.is_resident => {
                 let id = self.random.bits();
+                self.founded_at = Some(self.now);
                 self.set_identity(membership::found(id));
             }
             (None, None) => {}
@@ -58,16 +59,41 @@ impl Site {
             return;
         };
         let since = *self.other_site_since.get_or_insert(self.now);
-        if other.overrules(own, self.now.since(since)) {
-            self.give_up_settings(own.identity, other.identity);
-            self.set_identity(other.identity);
+        let heard_for = self.now.since(since);
+        // Computers that were set up elsewhere may be meant to replace some here, whichever site yields.
+        if own.identity.since_min >= other.identity.since_min
+            || membership::is_new(own.identity, self.time_us())
+        {
+            self.arrived_at = Some(self.now);
+        }
+        let awaits_time = self.time.is_none()
+            && heard_for < BOOTED_WITHIN
+            && membership::depends_on_time(own.identity, other.identity);
+        if other.overrules(own, heard_for) && !awaits_time {
+            self.join(own.identity, other.identity);
             self.other_site_since = None;
         }
     }
 
-    /// Removes the settings of the site `own`, except those that remain as defaults in `other`. Reports each site-wide setting that is
-    /// lost.
-    fn give_up_settings(&mut self, own: Identity, other: Identity) {
+    fn join(&mut self, own: Identity, other: Identity) {
+        let is_established = membership::is_established(own, other, self.time_us());
+        // Nodes that start together each found a site. Nobody has seen the addresses of those that yield at once.
+        let is_fleeting = self
+            .founded_at
+            .is_some_and(|at| self.now < at + SETTLES_AFTER);
+        if is_established && !is_fleeting {
+            let kept = self.origins().into_iter();
+            self.assume(
+                kept.map(|origin| origins::addition(origin, other))
+                    .collect(),
+            );
+        }
+        self.give_up_settings(is_established);
+        self.set_identity(other);
+    }
+
+    /// Removes this node's site-wide settings, except those that remain as defaults. Reports each one that is lost.
+    fn give_up_settings(&mut self, is_established: bool) {
         let settings = membership::private_fields(&self.document);
         let settings: Vec<_> = settings
             .map(|(key, field)| (key.clone(), field.clone()))
@@ -75,7 +101,7 @@ impl Site {
         for (key, field) in settings {
             self.document.remove(&key);
             let before = field.value.clone();
-            if let Some(remnant) = membership::remnant(&key, field, own, other) {
+            if let Some(remnant) = membership::remnant(&key, field, is_established) {
                 self.document.merge(&key, &remnant);
             } else if before.is_some() && membership::is_site_wide(&key) {
                 let replacement = Replacement {

@@ -45,7 +45,7 @@ pub struct Contents {
     /// The first record is broken, or an intact record follows a broken one. A power cut causes neither.
     pub is_damaged: bool,
     /// The site's identity, as the file last recorded it.
-    pub(super) identity: Option<Identity>,
+    pub identity: Option<Identity>,
     /// The file has no broken or torn record, so more can be appended.
     is_intact: bool,
     bytes: usize,

@@ -22,7 +22,7 @@ use lanradio_wire::site::{Field, Identity, Key, Presence, Stamp};
 const ESTABLISHED_MIN: u32 = 24 * 60;
 const MINUTE_US: u64 = 60_000_000;
 /// The computers of one building boot within this time of each other.
-const BOOTED_WITHIN: Duration = Duration::from_secs(120);
+pub(super) const BOOTED_WITHIN: Duration = Duration::from_secs(120);
 
 /// A site that has running nodes on this network.
 #[derive(Clone, Copy, Debug)]
@@ -139,12 +139,33 @@ pub(super) fn private_fields(document: &Document) -> impl Iterator<Item = (&Key,
         .filter_map(|key| Some((key, document.field(key)?)))
 }
 
+/// Whether a site that yields to `other` is the building itself, so that its choices and its address must last. An example is a café with
+/// one node, which is joined by two new nodes that were set up together.
+///
+/// A site that is much older always is. So is a single node, if the other site is no older and is known to be under a day old.
+pub(super) fn is_established(own: Identity, other: Identity, time_us: Option<u64>) -> bool {
+    let Some(older_by_min) = other.since_min.checked_sub(own.since_min) else {
+        return false;
+    };
+    older_by_min > ESTABLISHED_MIN || own.residents <= 1 && is_new(other, time_us)
+}
+
+/// Whether only the present time can tell if `own` [`is_established`]. Computers that have just booted may not have it yet.
+pub(super) fn depends_on_time(own: Identity, other: Identity) -> bool {
+    own.since_min != u32::MAX
+        && is_established(own, other, Some(0)) != is_established(own, other, None)
+}
+
+/// Whether a site is known to be under a day old.
+pub(super) fn is_new(site: Identity, time_us: Option<u64>) -> bool {
+    let age_min = |now_us: u64| (now_us / MINUTE_US).saturating_sub(site.since_min.into());
+    time_us.is_some_and(|now_us| age_min(now_us) < ESTABLISHED_MIN.into())
+}
+
 /// What remains of a private field when its site yields: a default for the other site, or nothing.
 ///
-/// The name and the time zone remain, because they do no harm as defaults. All settings of an established site remain too. An example is a
-/// café with one node, which is joined by two new nodes that were set up together.
-pub(super) fn remnant(key: &Key, field: Field, own: Identity, other: Identity) -> Option<Field> {
-    let is_established = other.since_min.saturating_sub(own.since_min) > ESTABLISHED_MIN;
+/// The name and the time zone remain, because they do no harm as defaults. All settings of a site that [`is_established`] remain too.
+pub(super) fn remnant(key: &Key, field: Field, is_established: bool) -> Option<Field> {
     let remains = is_established || key.column == schema::NAME || key.table == schema::TIMETABLE;
     let value = field.value.filter(|_| remains && is_site_wide(key))?;
     // An established site's explicit choice beats a default. Any other remnant loses to every other stamp.

@@ -7,11 +7,13 @@
 //! * `document`, `schema`, `edits`, `guests`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`, `conflicts`: what a merge
 //!   has overruled
+//! * `origins`: the site's addresses; `arrival`: a new computer that replaces a dead one
 //! * [`room_settings`]: the table of each speaker's settings
-//! * `saved`, `records`: playlists and radios, and how they are spread over fields
+//! * `saved`, `records`: playlists and radios, and how they are spread over fields; `renamed_songs`: playlists that follow their files
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge; `faults`: what is wrong at each node
 //! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
 
+mod arrival;
 mod authoring;
 mod beacons;
 mod conflicts;
@@ -28,10 +30,12 @@ mod journal;
 mod membership;
 mod merges;
 mod neighbours;
+mod origins;
 mod pending;
 mod persistence;
 mod records;
 mod refusal;
+mod renamed_songs;
 pub mod room_settings;
 mod saved;
 mod schema;
@@ -64,6 +68,7 @@ use lanradio_wire::time::{ClockMap, Instant};
 pub use merges::Replacement;
 pub use neighbours::Neighbour;
 use neighbours::Neighbours;
+pub use origins::{ADDRESSES, Origin};
 pub use pending::Confirmation;
 use pending::{Own, Pending};
 pub use refusal::Refusal;
@@ -101,6 +106,10 @@ pub struct Site {
     neighbours: Neighbours,
     /// Since when nodes of another site have been running beside this one.
     other_site_since: Option<Instant>,
+    /// When this process founded a site, if it has.
+    founded_at: Option<Instant>,
+    /// When this resident became new in its site; `None` once it has looked for a speaker to replace.
+    arrived_at: Option<Instant>,
     beacons: Beacons,
     exchange: Exchange,
     pending: Pending,
@@ -157,6 +166,8 @@ impl Site {
             flags,
             neighbours: Neighbours::default(),
             other_site_since: None,
+            founded_at: None,
+            arrived_at: None,
             beacons: Beacons::new(now),
             exchange: Exchange::new(),
             pending: Pending::default(),
@@ -182,7 +193,7 @@ impl Site {
         if self.pending.is_full() {
             return Err(Refusal::Busy);
         }
-        let mut effect = edits::effect(edit, &self.document, &self.view())?;
+        let mut effect = edits::effect(edit, &self.document, &self.view(), self.presence.identity)?;
         let fields = self.stamp(effect.changes)?;
         let outdated = effect.outdated.into_iter();
         let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
@@ -253,6 +264,7 @@ impl Site {
             self.record();
         }
         self.review_identity();
+        self.review_arrival();
         let time_us = self.time_us();
         let repeated = self
             .pending

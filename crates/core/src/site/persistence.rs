@@ -1,6 +1,7 @@
 //! A resident [`Site`]'s reading and writing of its file.
 
 use super::journal::{Contents, Journal};
+use super::schema::Row;
 use super::{Output, Site, membership};
 use lanradio_wire::time::Instant;
 
@@ -16,6 +17,13 @@ impl Site {
             .identity
             .zip(stored)
             .is_some_and(|(own, stored)| own.id != stored.id);
+        let own_row = self
+            .speaker
+            .as_ref()
+            .map(|own| Row::of_resident(&contents.document, own.id()));
+        if own_row.is_some_and(|row| !row.is_resident() && !row.is_removed()) {
+            self.arrived_at = Some(self.started);
+        }
         let fields = contents.document.fields();
         if self.merge(fields.filter(|(key, _)| !(is_foreign && membership::is_private(key)))) {
             self.beacons.handle_news();

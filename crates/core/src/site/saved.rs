@@ -2,10 +2,12 @@
 //!
 //! Each is stored as one of the [`records`](super::records), so when two edits of a playlist conflict, one wins as a whole.
 
+use std::collections::BTreeMap;
+
 use super::document::{Changes, Document};
 use super::records::{Record, Records, Table};
 use super::refusal::Refusal;
-use super::schema::checked_name;
+use super::schema::{as_text, checked_name};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Value};
 
@@ -140,11 +142,21 @@ impl Saved {
         [PLAYLISTS.name, RADIOS.name].contains(&key.table.as_str())
     }
 
+    /// The ids of the songs in a value of a backup; `None` unless it is a valid playlist.
+    pub fn songs_in_backup(key: &Key, value: &Value) -> Option<Vec<u64>> {
+        songs_of(as_text(Some(value)).filter(|_| key.table == PLAYLISTS.name)?)
+    }
+
+    /// The value by which a backup lists these songs.
+    pub fn songs_for_backup(songs: &[u64]) -> Value {
+        Value::Text(text_of(songs).trim_end().into())
+    }
+
     /// The values for a backup. They may be longer than a field.
     pub(super) fn backup(self) -> impl Iterator<Item = (Key, Value)> {
         let playlists = self.playlists.into_iter().map(|playlist| {
             let key = Key::new(PLAYLISTS.name, &playlist.name, SONGS);
-            (key, Value::Text(text_of(&playlist.songs).trim_end().into()))
+            (key, Saved::songs_for_backup(&playlist.songs))
         });
         let radios = self.radios.into_iter().map(|radio| {
             (
@@ -221,6 +233,25 @@ pub(super) fn import(values: &[(Key, Value)], document: &Document) -> Result<Cha
         }
     }
     Ok([playlists.into_changes(), radios.into_changes()].concat())
+}
+
+/// The changes that give the songs of all playlists their new ids.
+pub(super) fn replace_songs(
+    new_ids: &BTreeMap<u64, u64>,
+    document: &Document,
+) -> Result<Changes, Refusal> {
+    let mut records = Records::of(document, &PLAYLISTS);
+    for playlist in Saved::of(document).playlists {
+        let songs: Vec<u64> = playlist
+            .songs
+            .iter()
+            .map(|id| *new_ids.get(id).unwrap_or(id))
+            .collect();
+        if songs != playlist.songs {
+            save_playlist(&mut records, &playlist.name, &songs)?;
+        }
+    }
+    Ok(records.into_changes())
 }
 
 /// A playlist's own spelling of its name, and its songs.

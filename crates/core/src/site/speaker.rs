@@ -50,6 +50,10 @@ impl OwnSpeaker {
         self.config.id
     }
 
+    pub(super) fn is_volume_fixed(&self) -> bool {
+        self.config.is_volume_fixed
+    }
+
     pub(super) fn set_id(&mut self, id: SpeakerId) {
         self.config.id = id;
         self.is_id_doubtful = false;

@@ -16,7 +16,7 @@ use lanradio_wire::site::{
 
 /// The shortest prefix that may stand for an id.
 const SHORT_ID: usize = 4;
-const FULL_VOLUME: Volume = Volume {
+pub(super) const FULL_VOLUME: Volume = Volume {
     percent: 100,
     is_muted: false,
 };
@@ -68,6 +68,8 @@ pub struct Member {
     pub version: Option<String>,
     /// It reports that its sound device is missing or broken.
     pub lacks_device: bool,
+    /// The speakers whose place it has taken, oldest first.
+    pub replaces: Vec<SpeakerId>,
 }
 
 /// The kinds of speaker.
@@ -185,6 +187,11 @@ impl View {
             })
     }
 
+    /// The speakers of all rooms.
+    pub fn members(&self) -> impl Iterator<Item = &Member> {
+        self.rooms.iter().flat_map(|room| &room.members)
+    }
+
     /// The running rooms that are tuned to this station.
     pub fn rooms_on(&self, station: &str) -> impl Iterator<Item = &Room> {
         let is_listening =
@@ -298,6 +305,7 @@ impl Member {
                 .faults
                 .iter()
                 .any(|fault| fault.cause == Cause::NoDevice),
+            replaces: row.replaces(),
         };
         Some(member.with_home(&row, tunings))
     }
@@ -322,6 +330,7 @@ impl Member {
             node: None,
             version: None,
             lacks_device: false,
+            replaces: row.replaces(),
         };
         member.with_home(row, tunings)
     }
@@ -374,6 +383,7 @@ impl Member {
             node: None,
             version: None,
             lacks_device: false,
+            replaces: Vec::new(),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! * `seeds`: random edits and faults, checked against the invariants D1 to D5, and planted flaws that those must catch
 //! * `rooms`: names, ids, flags and offline rooms; `edits`: partitions, stale editors and confirmations
 //! * `mishaps`: long separations, wrong clocks, and boxes from other sites
+//! * `succession`: new computers that replace dead ones, with or without a backup
 //! * `moves`: temporary moves and temporary stations
 //! * `saved`: playlists, radios and the settings for guests
 //! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
@@ -19,4 +20,5 @@ mod network;
 mod rooms;
 mod saved;
 mod seeds;
+mod succession;
 mod world;

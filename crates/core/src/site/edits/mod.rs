@@ -1,24 +1,26 @@
 //! The edits that people make, and their translation into changes of the document.
 
+mod backups;
+mod succession;
 mod tuning;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::document::{self, Changes, Document, ESSENTIAL, TIMETABLE_TABLES};
+use super::document::{Changes, Document};
 use super::guests::GuestMode;
 use super::refusal::Refusal;
 use super::room_settings::RoomSetting;
-use super::saved::{self, Saved, SavedEdit};
-use super::schema::{
-    self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, temporary_moves, text,
-};
+use super::saved::{self, SavedEdit};
+use super::schema::{self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
 use super::view::{Kind, Member, View};
 use super::visitors::Vacancies;
 use crate::station::room::{self, balance::Weights};
+pub use backups::backup;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
-use lanradio_wire::site::{Key, Value};
+use lanradio_wire::site::{Identity, Key, Value};
+pub(super) use succession::on_arrival;
 pub use tuning::Move;
 
 /// A change of the site. Rooms are given by name or id.
@@ -70,36 +72,13 @@ pub(super) struct Effect {
     pub(super) targets: BTreeSet<NodeId>,
 }
 
-/// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
-/// Nothing temporary does, so a room that is away is stored with its home.
-pub fn backup(document: &Document) -> Vec<(Key, Value)> {
-    let residents: BTreeSet<_> = Row::residents(document)
-        .map(|row| row.id().to_string())
-        .collect();
-    let is_kept = |key: &Key| match key.table.as_str() {
-        schema::SPEAKERS => {
-            residents.contains(&key.row)
-                && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
-        }
-        schema::STATIONS => schema::is_listed_for_good(document, &key.row),
-        table => document::is_kept(table),
-    };
-    let homes: BTreeMap<_, _> = temporary_moves(document)
-        .map(|away| (away.key, text(&away.way_back.home)))
-        .collect();
-    document
-        .fields()
-        .filter(|(key, _)| is_kept(key) && !schema::depends_on_stamp(key))
-        .filter_map(|(key, field)| {
-            let value = homes.get(key).or(field.value.as_ref())?;
-            Some((key.clone(), value.clone()))
-        })
-        .chain(Saved::of(document).backup())
-        .collect()
-}
-
 /// Works out what `edit` changes.
-pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Effect, Refusal> {
+pub(super) fn effect(
+    edit: Edit,
+    document: &Document,
+    view: &View,
+    site: Option<Identity>,
+) -> Result<Effect, Refusal> {
     let mut editor = Editor::new(document, view);
     match edit {
         Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
@@ -142,7 +121,7 @@ pub(super) fn effect(edit: Edit, document: &Document, view: &View) -> Result<Eff
             editor.effect.changes = changes;
             editor.target_all();
         }
-        Edit::Import(values) => editor.import(values)?,
+        Edit::Import(values) => editor.import(values, site)?,
     }
     Ok(editor.effect)
 }
@@ -246,9 +225,23 @@ impl<'a> Editor<'a> {
         });
         let members = self.view.find(room)?;
         self.keep_station(self.view.find_room(room)?, &members)?;
+        let is_single = members.len() == 1;
         for member in members {
             check_free(member, member.speaker.fixed.name, "--name")?;
             let mut columns = vec![(schema::NAME, name.map(text))];
+            let is_new = |name: &&str| {
+                member
+                    .chosen_name()
+                    .is_none_or(|own| !is_same_name(own, name))
+            };
+            if is_single
+                && let Some(old) = name
+                    .filter(is_new)
+                    .and_then(|name| self.predecessor(member, name))
+            {
+                columns.extend(self.without_own_settings(member, self.inheritance(old)));
+                return self.succeed(member, old, columns);
+            }
             // The speaker takes the station of the room that it joins. Otherwise it keeps that of its old room.
             let station = self.chosen_station(joined.unwrap_or(member));
             let joins = joined.is_some_and(|other| !is_same_name(&other.name, &member.name));
@@ -297,6 +290,7 @@ impl<'a> Editor<'a> {
                 let rooms = self.view.find_rooms(room)?;
                 rooms.into_iter().flat_map(|room| &room.members).collect()
             }
+            Err(Refusal::NoSuchRoom { .. }) if self.is_replaced(room) => return Ok(()),
             members => members?,
         };
         let offline: Vec<_> = members
@@ -335,41 +329,6 @@ impl<'a> Editor<'a> {
             .changes
             .push((Key::new(schema::SETTINGS, schema::SITE, column), value));
         self.target_all();
-    }
-
-    fn import(&mut self, mut values: Vec<(Key, Value)>) -> Result<(), Refusal> {
-        // Release 16134ff4 exports these even when they no longer count, and a new stamp would revive them.
-        values.retain(|(key, _)| !schema::depends_on_stamp(key));
-        let (saved, values): (Vec<_>, Vec<_>) =
-            values.into_iter().partition(|(key, _)| Saved::has_key(key));
-        let is_invalid = |(key, value): &&(Key, Value)| {
-            let table = key.table.as_str();
-            !(TIMETABLE_TABLES.contains(&table)
-                || ESSENTIAL.contains(&table) && schema::is_valid(key, value))
-        };
-        if let Some((key, _)) = values.iter().find(is_invalid) {
-            return Err(Refusal::invalid_backup(key));
-        }
-        let keys: BTreeSet<&Key> = values.iter().map(|(key, _)| key).collect();
-        let mut rows: BTreeSet<_> = keys
-            .iter()
-            .map(|key| (key.table.as_str(), key.row.as_str()))
-            .collect();
-        rows.insert((schema::SETTINGS, schema::SITE));
-        let known = rows
-            .into_iter()
-            .flat_map(|(table, row)| self.document.row(table, row));
-        let dropped = known.filter(|(key, _)| !keys.contains(key));
-        self.effect.changes = dropped.map(|(key, _)| (key.clone(), None)).collect();
-        // Even unchanged values get a new stamp, so that they beat the edits of a node that is offline.
-        self.effect
-            .changes
-            .extend(values.into_iter().map(|(key, value)| (key, Some(value))));
-        self.effect
-            .changes
-            .extend(saved::import(&saved, self.document)?);
-        self.target_all();
-        Ok(())
     }
 
     fn set(

@@ -54,9 +54,11 @@ pub(super) const UNICAST: &str = "unicast";
 pub(super) const PROCESS: &str = "process";
 /// The process of a resident speaker that was running when its volume was last set.
 pub(super) const VOLUME_FOR: &str = "volume_for";
+/// The ids of the speakers whose place this one has taken, oldest first.
+pub(super) const REPLACES: &str = "replaces";
 
 // A resident speaker writes these itself, so that it can be shown while it is offline.
-const RESIDENT: &str = "resident";
+pub(super) const RESIDENT: &str = "resident";
 const HOST: &str = "host";
 const FIXED_NAME: &str = "fixed_name";
 const FIXED_STATION: &str = "fixed_station";
@@ -150,9 +152,15 @@ impl<'a> Row<'a> {
         Some(Key::new(SPEAKERS, self.row.as_ref()?, column))
     }
 
-    /// Whether somebody has removed this resident speaker.
+    /// Whether somebody has removed or replaced this resident speaker.
     pub(super) fn is_removed(&self) -> bool {
         self.stamp(RESIDENT).is_some() && !self.is_resident()
+    }
+
+    /// The speakers whose place this one has taken, oldest first.
+    pub(super) fn replaces(&self) -> Vec<SpeakerId> {
+        let ids = self.text(REPLACES).unwrap_or_default().split(' ');
+        ids.filter_map(|id| id.parse().ok()).collect()
     }
 
     /// Whether the volume was last set while the speaker ran as `process`.
@@ -282,7 +290,7 @@ impl<'a> Row<'a> {
             .collect()
     }
 
-    fn is_resident(&self) -> bool {
+    pub(super) fn is_resident(&self) -> bool {
         self.flag(RESIDENT) == Some(true)
     }
 

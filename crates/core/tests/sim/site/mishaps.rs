@@ -177,6 +177,7 @@ fn new_box_keeps_its_own_settings_and_overrules_none_of_the_site() {
 #[test]
 fn new_box_reports_the_settings_that_it_gives_up_and_the_site_reports_nothing() {
     let mut world = building();
+    world.run(120 * SECOND);
     let new = box_on_a_desk(&mut world, "gym");
     world.edit(new, Edit::MaxVolume(Some(5)));
     heal(&mut world);
@@ -248,4 +249,55 @@ fn established_box_that_two_new_ones_outnumber_keeps_the_settings_that_they_lack
     world.edit(new, Edit::WishLimit(5));
     heal(&mut world);
     assert_eq!(world.site(new).view().max_volume, Some(80));
+}
+
+#[test]
+fn cafe_keeps_its_choices_and_its_address_when_two_boxes_from_a_desk_join_it_on_the_same_day() {
+    let mut world = World::of(&["bar"]);
+    world.hosts[0].clock_error_us = Some(0);
+    world.edit(0, Edit::MaxVolume(Some(60)));
+    world.edit(0, Edit::Guests(GuestMode::Wishes));
+    let cafe = world.site(0).origins()[0];
+    let [new, _] = ["gym", "pool"].map(|name| box_on_a_desk(&mut world, name));
+    let desk = world.site(new).origins()[0];
+    heal(&mut world);
+    for host in [0, new] {
+        world.reboot(&[host]);
+        let site = world.site(host);
+        assert_eq!(
+            (site.view().max_volume, site.guests().is_on),
+            (Some(60), true)
+        );
+        assert_eq!(site.origins(), [desk, cafe]);
+    }
+}
+
+#[test]
+fn spare_box_that_is_as_old_as_the_building_overrules_nothing_after_a_day() {
+    let mut world = building();
+    let spare = box_on_a_desk(&mut world, "gym");
+    world.edit(spare, Edit::MaxVolume(Some(5)));
+    for host in &mut world.hosts {
+        host.clock_error_us = Some(25 * HOUR);
+    }
+    heal(&mut world);
+    assert_eq!(world.site(0).view().max_volume, None);
+    assert_eq!(world.site(0).origins().len(), 1);
+}
+
+#[test]
+fn cafe_waits_for_the_time_if_it_boots_together_with_the_boxes_from_a_desk() {
+    let mut world = World::of(&["bar"]);
+    world.hosts[0].clock_error_us = Some(0);
+    world.edit(0, Edit::MaxVolume(Some(60)));
+    let [gym, pool] = ["gym", "pool"].map(|name| box_on_a_desk(&mut world, name));
+    world.network.apart.clear();
+    for host in &mut world.hosts {
+        host.clock_error_us = None;
+    }
+    world.reboot(&[0, gym, pool]);
+    world.run(30 * SECOND);
+    world.hosts[0].clock_error_us = Some(0);
+    heal(&mut world);
+    assert_eq!(world.site(gym).view().max_volume, Some(60));
 }

@@ -261,3 +261,20 @@ fn invalid_backup_changes_nothing() {
         assert_eq!(*world.site(0).saved(), Default::default());
     }
 }
+
+#[test]
+fn playlist_follows_a_renumbering_only_once_although_two_processes_report_it() {
+    let mut world = World::of(&["bar", "hall"]);
+    world.edit(
+        0,
+        Edit::Saved(SavedEdit::SavePlaylist("mix".into(), vec![2, 1, 9])),
+    );
+    let new_ids = [(1, 2), (2, 3), (3, 4)].into();
+    for host in [0, 1] {
+        world
+            .input(host, |site, _| site.handle_renamed_songs(7, 70, &new_ids))
+            .unwrap();
+        world.run(SECOND);
+        assert_eq!(world.site(1 - host).saved().playlists[0].songs, [3, 2, 9]);
+    }
+}

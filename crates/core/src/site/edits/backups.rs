@@ -1,0 +1,92 @@
+//! The document's part of a backup, and the edit that restores it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Editor;
+use crate::site::document::{self, Document, ESSENTIAL, TIMETABLE_TABLES};
+use crate::site::origins::{self, ADDRESSES};
+use crate::site::refusal::Refusal;
+use crate::site::saved::{self, Saved};
+use crate::site::schema::{self, Row, temporary_moves, text};
+use lanradio_wire::site::{Identity, Key, Value};
+
+/// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
+/// Nothing temporary does, so a room that is away is stored with its home.
+pub fn backup(document: &Document) -> Vec<(Key, Value)> {
+    let residents: BTreeSet<_> = Row::residents(document)
+        .map(|row| row.id().to_string())
+        .collect();
+    let is_kept = |key: &Key| match key.table.as_str() {
+        schema::SPEAKERS => {
+            residents.contains(&key.row)
+                && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
+        }
+        schema::STATIONS => schema::is_listed_for_good(document, &key.row),
+        table => document::is_kept(table),
+    };
+    let homes: BTreeMap<_, _> = temporary_moves(document)
+        .map(|away| (away.key, text(&away.way_back.home)))
+        .collect();
+    document
+        .fields()
+        .filter(|(key, _)| is_kept(key) && !schema::depends_on_stamp(key))
+        .filter_map(|(key, field)| {
+            let value = homes.get(key).or(field.value.as_ref())?;
+            Some((key.clone(), value.clone()))
+        })
+        .chain(Saved::of(document).backup())
+        .collect()
+}
+
+impl Editor<'_> {
+    pub(super) fn import(
+        &mut self,
+        mut values: Vec<(Key, Value)>,
+        site: Option<Identity>,
+    ) -> Result<(), Refusal> {
+        // Release 16134ff4 exports these even when they no longer count, and a new stamp would revive them.
+        values.retain(|(key, _)| !schema::depends_on_stamp(key));
+        let addresses: Vec<_> = values
+            .extract_if(.., |(key, _)| key.table == ADDRESSES)
+            .collect();
+        let (saved, values): (Vec<_>, Vec<_>) =
+            values.into_iter().partition(|(key, _)| Saved::has_key(key));
+        let is_invalid = |(key, value): &&(Key, Value)| {
+            let table = key.table.as_str();
+            !(TIMETABLE_TABLES.contains(&table)
+                || ESSENTIAL.contains(&table) && schema::is_valid(key, value))
+        };
+        if let Some((key, _)) = values.iter().find(is_invalid) {
+            return Err(Refusal::invalid_backup(key));
+        }
+        let keys: BTreeSet<&Key> = values.iter().map(|(key, _)| key).collect();
+        let mut rows: BTreeSet<_> = keys
+            .iter()
+            .map(|key| (key.table.as_str(), key.row.as_str()))
+            .collect();
+        rows.insert((schema::SETTINGS, schema::SITE));
+        let known = rows
+            .into_iter()
+            .flat_map(|(table, row)| self.document.row(table, row));
+        let dropped = known.filter(|(key, _)| !keys.contains(key));
+        self.effect.changes = dropped.map(|(key, _)| (key.clone(), None)).collect();
+        // Even unchanged values get a new stamp, so that they beat the edits of a node that is offline.
+        self.effect.changes.extend(
+            values
+                .iter()
+                .cloned()
+                .map(|(key, value)| (key, Some(value))),
+        );
+        self.succeed_backup(&values)?;
+        if let Some(site) = site {
+            self.effect
+                .changes
+                .extend(origins::import(&addresses, site)?);
+        }
+        self.effect
+            .changes
+            .extend(saved::import(&saved, self.document)?);
+        self.target_all();
+        Ok(())
+    }
+}
