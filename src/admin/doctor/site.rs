@@ -67,7 +67,7 @@ fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
     for problem in &survey.report.problems {
         let Problem { text, remedy, .. } = problem;
         let check = match problem.code {
-            Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing => "disk",
+            Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing | Code::StateInMemory => "disk",
             code if code.is_of_timetable() => "timetable",
             _ => "site",
         };

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use super::folder::{Folder, Format, StorageError};
+use lanradio_sys::shares;
 use lanradio_sys::system::files::{free_bytes, never_waiting};
 
 /// A disk with less free space than this counts as full, because the next rewrite of a file may not fit.
@@ -37,6 +38,10 @@ pub(crate) trait Disk {
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError>;
     /// The free space, if the system reports it.
     fn free_bytes(&self) -> Option<u64>;
+    /// Whether the files are only in memory, so that a restart of the computer loses them.
+    fn is_in_memory(&self) -> bool {
+        false
+    }
     /// The error that reports a file as damaged.
     fn damaged(&self, name: &str) -> StorageError;
 }
@@ -131,6 +136,10 @@ impl Disk for Folder {
     fn free_bytes(&self) -> Option<u64> {
         let free = free_bytes(&self.path("").ok()?).ok()?;
         Some(free.try_into().unwrap_or(u64::MAX))
+    }
+
+    fn is_in_memory(&self) -> bool {
+        self.path("").is_ok_and(|path| shares::is_in_memory(&path))
     }
 
     fn damaged(&self, name: &str) -> StorageError {

@@ -65,6 +65,7 @@ struct Warnings {
     last_at: [Option<Instant>; 3],
     /// The latest error that keeps the disk from storing things, and its time.
     failure: Option<(Cause, Instant)>,
+    is_in_memory: bool,
 }
 
 impl Storage {
@@ -119,6 +120,11 @@ impl Storage {
     pub(crate) fn failure(&self, now: Instant) -> Option<Cause> {
         let (cause, at) = self.warnings.borrow().failure?;
         (now.since(at) < FAILING_FOR).then_some(cause)
+    }
+
+    /// Whether the files are only in memory, as under an overlay file system.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.warnings.borrow().is_in_memory
     }
 
     /// The next warning for the user. There is one for a failing disk, one for damaged files and one for newer files.

@@ -43,8 +43,10 @@ enum Done {
         Option<StorageError>,
     ),
     Written(Result<(), StorageError>),
-    /// The identity was written, or the disk was probed.
-    Other,
+    Probed {
+        is_in_memory: bool,
+    },
+    IdentityWritten,
 }
 
 impl SiteFile {
@@ -99,8 +101,11 @@ impl SiteFile {
         }
         if now >= self.probe_at && self.lane.is_idle() {
             self.probe_at = now + PROBE_EVERY;
-            self.lane
-                .submit(now, |disk| disk.probe(FILE).map(|()| Done::Other));
+            self.lane.submit(now, |disk| {
+                disk.probe(FILE)?;
+                let is_in_memory = disk.is_in_memory();
+                Ok(Done::Probed { is_in_memory })
+            });
         }
         let Some(stored) = &mut self.stored else {
             return;
@@ -110,8 +115,9 @@ impl SiteFile {
         }
         if stored.as_ref() != Some(&self.identity) {
             let identity = stored.insert(self.identity.clone()).clone();
-            self.lane
-                .submit(now, move |disk| identity.write(disk).map(|()| Done::Other));
+            self.lane.submit(now, move |disk| {
+                identity.write(disk).map(|()| Done::IdentityWritten)
+            });
         }
     }
 
@@ -140,7 +146,11 @@ impl SiteFile {
                     site.handle_written(result.is_ok(), now);
                     [result.err(), None]
                 }
-                Ok(Done::Other) | Err(_) => continue,
+                Ok(Done::Probed { is_in_memory }) => {
+                    self.storage.warnings.borrow_mut().is_in_memory = is_in_memory;
+                    continue;
+                }
+                Ok(Done::IdentityWritten) | Err(_) => continue,
             };
             for error in errors.iter().flatten() {
                 self.storage.report(error, now);

@@ -2,7 +2,7 @@
 
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, View};
-use lanradio_wire::site::{AT_THE_DEVICE, Cause, Presence};
+use lanradio_wire::site::{AT_THE_DEVICE, Cause, IN_MEMORY, Presence};
 
 /// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
 pub(super) fn add_conditions<'a>(
@@ -150,6 +150,11 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "restart that computer, and replace its SD card if this happens again",
         ),
         Cause::DiskFailing => of_disk(Code::DiskFailing, "is failing", "check or replace it"),
+        Cause::CannotStore if subject == IN_MEMORY => of_computer(
+            Code::StateInMemory,
+            format!("{name} keeps its settings and songs only in memory, so a restart loses the changes"),
+            "turn off its overlay file system (sudo raspi-config, Performance Options), or put its state directory on a disk",
+        ),
         Cause::CannotStore => of_computer(
             Code::DiskReadOnly,
             format!(

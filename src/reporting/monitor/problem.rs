@@ -72,6 +72,8 @@ pub enum Code {
     DiskReadOnly,
     /// A computer's disk hangs, or fails in another way.
     DiskFailing,
+    /// A resident's files are only in memory, as under an overlay file system.
+    StateInMemory,
     /// The site has rules, but no clock that can be trusted.
     ClockUntrusted,
     /// A clock is wrong, or the site's time may have drifted.
@@ -141,7 +143,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 27] = [
+    pub(crate) const ALL: [Code; 28] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::OutputMuted,
@@ -159,6 +161,7 @@ impl Code {
         Code::DiskFull,
         Code::DiskReadOnly,
         Code::DiskFailing,
+        Code::StateInMemory,
         Code::ClockUntrusted,
         Code::ClockWrong,
         Code::CannotRing,
@@ -237,6 +240,11 @@ impl Condition {
     #[must_use]
     pub(crate) fn lasting(self, duration: Duration) -> Condition {
         Condition { duration, ..self }
+    }
+
+    /// The condition and its remedy, as a sentence.
+    pub(crate) fn sentence(&self) -> String {
+        capitalised(&self.warning()) + "."
     }
 
     /// The condition and its remedy, as a warning.

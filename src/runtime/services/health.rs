@@ -4,13 +4,14 @@ use jiff::Timestamp;
 
 use super::Services;
 use crate::base::debug::{Flaw, has_flaw};
+use crate::base::storage::Storage;
 use crate::features::problems::Inputs;
 use crate::features::site::problems::overruled_edit;
 use crate::features::station::room;
 use crate::network::session::Platform;
 use crate::output::amplifier::Amplifier;
 use lanradio_core::site::Symptom;
-use lanradio_wire::site::Cause;
+use lanradio_wire::site::{Cause, IN_MEMORY};
 
 impl<P: Platform> Services<P> {
     /// Collects this node's symptoms. Call it once a second.
@@ -20,6 +21,9 @@ impl<P: Platform> Services<P> {
         let mut symptoms = self.participant.symptoms(is_playing);
         let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
         symptoms.extend(disk.map(Symptom::from));
+        if self.storage.as_ref().is_some_and(Storage::is_in_memory) {
+            symptoms.push(Symptom::about(Cause::CannotStore, IN_MEMORY));
+        }
         let folders = self.library.check_shares(now);
         symptoms.extend(
             folders

@@ -153,6 +153,14 @@ pub fn hanging() -> Vec<Hang> {
     with_stalls(|stalls, now| stalls.hanging(now))
 }
 
+/// Whether a restart of the computer loses what is written to `path`, which need not exist yet. It may block, and is false except on Linux.
+pub fn is_in_memory(path: &Path) -> bool {
+    let real = path
+        .ancestors()
+        .find_map(|folder| fs::canonicalize(folder).ok());
+    real.is_some_and(|real| mounts::Mounts::read().is_in_memory(&real))
+}
+
 /// Whether the path `real` may be on a network share. The kernel itself gives up on a local disk.
 pub fn is_remote(real: &Path) -> bool {
     with_stalls(|stalls, now| stalls.mounts(now).is_remote(real))

@@ -11,6 +11,9 @@ const REMOTE_TYPES: [&str; 8] = [
     "9p", "autofs", "ceph", "cifs", "fuse", "nfs", "smb", "virtiofs",
 ];
 
+/// The upper layer of the overlay of Raspberry Pi OS 11. It is in the memory of the initramfs, which the mount table does not show.
+const PI_UPPER_LAYER: &str = "/upper/data";
+
 /// A mounted file system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Mount {
@@ -18,6 +21,16 @@ pub(super) struct Mount {
     /// Distinguishes it from a later mount at the same point.
     id: u64,
     is_remote: bool,
+    backing: Backing,
+}
+
+/// Where a file system keeps what is written to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Backing {
+    Disk,
+    Memory,
+    /// In this folder, which is the upper layer of an overlay.
+    Layer(PathBuf),
 }
 
 /// The mount table. Of two mounts at one point, the later hides the earlier.
@@ -39,12 +52,22 @@ impl Mounts {
             point: guess_point(real).to_owned(),
             id: 0,
             is_remote: true,
+            backing: Backing::Disk,
         })
     }
 
     /// Whether the path `real` is on a share, or on a file system of unknown type.
     pub(super) fn is_remote(&self, real: &Path) -> bool {
         self.find(real).is_none_or(|mount| mount.is_remote)
+    }
+
+    /// Whether a restart loses what is written to the path `real`. A container's overlay has its upper layer outside, on a disk.
+    pub(super) fn is_in_memory(&self, real: &Path) -> bool {
+        let backing = |path| self.find(path).map(|mount| &mount.backing);
+        match backing(real) {
+            Some(Backing::Layer(upper)) => backing(upper) == Some(&Backing::Memory),
+            other => other == Some(&Backing::Memory),
+        }
     }
 
     fn find(&self, real: &Path) -> Option<&Mount> {
@@ -69,7 +92,19 @@ fn parse_line(line: &str) -> Option<Mount> {
         is_remote: REMOTE_TYPES
             .iter()
             .any(|kind| file_system.starts_with(kind)),
+        backing: backing_of(file_system),
     })
+}
+
+/// `file_system` has the type, the source and the options.
+fn backing_of(file_system: &str) -> Backing {
+    let mut words = file_system.split([' ', ',']);
+    let kind = words.next();
+    match (kind, words.find_map(|word| word.strip_prefix("upperdir="))) {
+        (Some("tmpfs" | "ramfs"), _) | (_, Some(PI_UPPER_LAYER)) => Backing::Memory,
+        (_, Some(upper)) => Backing::Layer(upper.into()),
+        _ => Backing::Disk,
+    }
 }
 
 fn guess_point(real: &Path) -> &Path {
@@ -79,4 +114,37 @@ fn guess_point(real: &Path) -> &Path {
             .is_none_or(|parent| parent == Path::new("/Volumes"))
     };
     real.ancestors().find(is_top).unwrap_or(real)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_is_written_to_memory_counts_as_lost_at_a_restart() {
+        for (root, expected) in [
+            ("ext4 /dev/mmcblk0p2 rw", false),
+            ("tmpfs tmpfs rw", true),
+            (
+                "overlay overlayroot rw,upperdir=/media/root-rw/overlay",
+                true,
+            ),
+            (
+                "overlay overlay rw,upperdir=/upper/data,workdir=/upper/work",
+                true,
+            ),
+            ("overlay overlay rw,upperdir=/var/lib/docker/1/diff", false),
+            ("overlay overlay rw,upperdir=/srv/upper", false),
+        ] {
+            let mounts = Mounts::parse(&format!(
+                "1 0 0:1 / / rw - {root}\n2 1 0:2 / /media/root-rw rw - tmpfs tmpfs rw\n3 1 8:1 / /srv rw - ext4 /dev/sda1 rw"
+            ));
+            assert_eq!(
+                mounts.is_in_memory("/var/lib/lanradio".as_ref()),
+                expected,
+                "{root}"
+            );
+            assert!(!mounts.is_in_memory("/srv/lanradio".as_ref()));
+        }
+    }
 }

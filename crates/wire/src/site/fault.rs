@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 pub const MAX_FAULTS: usize = 8;
 /// The subject of [`Cause::Dropouts`] that are not the network's fault. It is a subject because 0.1.3 would not recognise a new cause.
 pub const AT_THE_DEVICE: &str = "device";
+/// The subject of [`Cause::CannotStore`] if the files are only in memory. It is a subject for the same reason.
+pub const IN_MEMORY: &str = "memory";
 
 /// Something that is wrong at a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +43,7 @@ pub enum Cause {
     DiskReadOnly,
     /// Its disk hangs, or fails in another way.
     DiskFailing,
-    /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release.
+    /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release, or [`IN_MEMORY`].
     CannotStore,
     /// Its library folder with this name does not respond.
     FolderHangs,
