@@ -68,7 +68,7 @@ pub fn run(
         (Action::Show, _) => (
             key_file::draw()?,
             None,
-            "Enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
+            "To use it, enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
         ),
         (Action::Enter, _) => (
             prompt(console)?,
@@ -99,6 +99,9 @@ pub fn run(
     let phrases = Phrases { first, second };
     store(&path, &phrases, console)?;
     cached(&phrases)?;
+    if action == Action::Show {
+        console.note("created a new passphrase, because this computer had none. If your building already has one, show it with `sudo lanradio key` on one of its computers, and type it here with `lanradio key enter`");
+    }
     console.note(&format!(
         "the passphrase is stored in {}. {next_step}",
         path.display()
