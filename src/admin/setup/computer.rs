@@ -262,6 +262,10 @@ impl Machine for Computer {
         self.service()?.room()
     }
 
+    fn offline_rooms(&mut self) -> Result<Vec<String>, AppError> {
+        self.service()?.offline_rooms()
+    }
+
     fn rename(&mut self, name: &str) -> Result<bool, AppError> {
         self.service()?.rename(name)
     }

@@ -45,6 +45,8 @@ pub(super) trait Machine {
 
     /// The room of the service's own speaker.
     fn room(&mut self) -> Result<Room, AppError>;
+    /// The names that exactly one offline resident has. A speaker that gets such a name replaces that resident.
+    fn offline_rooms(&mut self) -> Result<Vec<String>, AppError>;
     /// Names that speaker, and returns whether a disk has confirmed the name.
     fn rename(&mut self, name: &str) -> Result<bool, AppError>;
     /// The sound devices that the service can choose from.

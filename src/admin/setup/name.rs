@@ -5,6 +5,7 @@ use super::locks::{Lock, NAME};
 use super::machine::Machine;
 use crate::base::error::AppError;
 use lanradio_sys::host::{MAX_NAME_BYTES, node_name};
+use lanradio_wire::directory::is_same_name;
 
 /// Names the box's speaker in the site.
 ///
@@ -31,9 +32,17 @@ pub(super) fn choose(
         return Ok(());
     }
     let present = machine.room()?.name;
+    let offline = machine.offline_rooms()?;
+    if !offline.is_empty() {
+        user.say(&format!(
+            "These rooms are offline: {}. If this computer replaces one, enter its name.",
+            offline.join(", ")
+        ));
+    }
     let name = ask(&present, user)?;
+    let question = format!("Does this computer replace the offline {name}?");
     // Storing the host name as a chosen one would make a single room of all boxes that are called `raspberrypi`.
-    if name == present {
+    if name == present && !(has_name(&offline, &name) && user.confirm(&question, Some(false))?) {
         return Ok(());
     }
     rename(&name, machine, user)
@@ -52,13 +61,20 @@ fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
 }
 
 fn rename(name: &str, machine: &mut dyn Machine, user: &mut dyn Dialogue) -> Result<(), AppError> {
+    let replaces = has_name(&machine.offline_rooms()?, name);
     if !machine.rename(name)? {
         user.say("No disk has confirmed the name yet. If it is lost at a restart, run `sudo lanradio doctor`.");
     }
-    if machine.room()?.speakers > 1 {
+    if replaces {
+        user.say(&format!("This computer has taken the place of {name}, with its volume, delay, channel, tone and station."));
+    } else if machine.room()?.speakers > 1 {
         user.say(&format!(
             "Another speaker is called {name} too. Speakers with the same name form one room."
         ));
     }
     Ok(())
+}
+
+fn has_name(names: &[String], name: &str) -> bool {
+    names.iter().any(|known| is_same_name(known, name))
 }

@@ -34,6 +34,7 @@ use lanradio_sys::clock::Clock;
 use lanradio_sys::system::sound;
 use lanradio_sys::thread;
 use lanradio_wire::clip;
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Beacon, Value};
 
 /// The folders that one node offers. Unlike the library's summary, it cannot confuse two boxes with the same host name.
@@ -108,6 +109,27 @@ impl Service {
         own.ok_or_else(|| {
             AppError::Refused("the service no longer lists its own room; run setup again".into())
         })
+    }
+
+    pub(super) fn offline_rooms(&mut self) -> Result<Vec<String>, AppError> {
+        let rooms = self.call(SITE, &())?.rooms;
+        let offline = rooms.iter().flat_map(|room| {
+            room.speakers
+                .iter()
+                .filter(|speaker| !speaker.online)
+                .map(move |_| room)
+        });
+        let offline: Vec<_> = offline.collect();
+        let namesakes = offline.chunk_by(|one, other| is_same_name(&one.name, &other.name));
+        let single = namesakes
+            .filter(|rooms| rooms.len() == 1)
+            .map(|rooms| rooms[0]);
+        let others = single.filter(|room| {
+            room.speakers
+                .iter()
+                .all(|speaker| speaker.id != self.speaker)
+        });
+        Ok(others.map(|room| room.name.clone()).collect())
     }
 
     /// Returns whether a disk has confirmed the name.

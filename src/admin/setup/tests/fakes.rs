@@ -30,6 +30,7 @@ pub(super) struct FakeBox {
     pub(super) unit_fixes: Vec<String>,
     /// The name that the site holds.
     pub(super) name: Option<String>,
+    pub(super) offline_rooms: Vec<String>,
     pub(super) device: Option<String>,
     pub(super) is_muted: bool,
     pub(super) can_read_music: bool,
@@ -67,6 +68,7 @@ impl FakeBox {
             was_in_use: false,
             unit_fixes: Vec::new(),
             name: None,
+            offline_rooms: Vec::new(),
             device: None,
             is_muted: false,
             can_read_music: true,
@@ -190,6 +192,10 @@ impl Machine for FakeBox {
             is_silent: self.is_muted,
             fixed,
         })
+    }
+
+    fn offline_rooms(&mut self) -> Result<Vec<String>, AppError> {
+        Ok(self.offline_rooms.clone())
     }
 
     fn rename(&mut self, name: &str) -> Result<bool, AppError> {

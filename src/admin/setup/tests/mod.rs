@@ -5,7 +5,7 @@ mod fakes;
 use std::fs;
 
 use super::dialogue::Answers;
-use super::machine::UserKey;
+use super::machine::{Machine, UserKey};
 use super::{address_to_show, take_steps};
 use crate::base::key::key_file::is_drawn;
 use crate::base::storage::folder::tests::Scratch;
@@ -524,4 +524,27 @@ fn user_with_another_passphrase_is_told_so_and_gets_no_user_service() {
         .shows("need sudo, because it differs");
     attended(&mut machine, &["y"]).fails("it differs");
     assert_eq!(machine.log, [""; 0]);
+}
+
+#[test]
+fn offline_rooms_are_offered_and_an_equal_host_name_replaces_one_only_if_the_user_agrees() {
+    for (typed, expected) in [
+        (&["Terrace"][..], Some("Terrace")),
+        (&["", "y"], Some("raspberrypi")),
+        (&["", ""], None),
+    ] {
+        let mut machine = FakeBox {
+            offline_rooms: vec!["raspberrypi".into(), "Terrace".into()],
+            ..FakeBox::fresh()
+        };
+        machine.start().unwrap();
+        let mut user = FakeUser::typing(typed);
+        super::name::choose(&Answers::default(), &mut machine, &mut user).unwrap();
+        assert!(user.screen.contains("offline: raspberrypi, Terrace"));
+        assert_eq!(
+            user.screen.contains("has taken the place"),
+            expected.is_some()
+        );
+        assert_eq!(machine.name.as_deref(), expected);
+    }
 }
