@@ -11,6 +11,7 @@ use super::room_settings::SettingAction;
 use super::values;
 use crate::base::console::Console;
 use crate::base::error::AppError;
+use crate::features::backup;
 use crate::features::site::commands::{self, Destination, local};
 use crate::features::site::routes::options::{
     NameSite, RemoveStation, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
@@ -175,7 +176,8 @@ pub(super) enum SiteAction {
     },
     /// Back up the rooms, playlists, radios, timetable and settings.
     ///
-    /// A backup holds the settings, stations, resident rooms, playlists, radios and timetable, but no queue, songs or sounds.
+    /// A backup holds the settings, stations, resident rooms, playlists and radios, the timetable with its sounds, and the web page's address.
+    /// It holds no music, queue or passphrase.
     #[command(before_help = examples(&[("site export site.json", "")]))]
     Export {
         /// The file to write; omit it to print the backup.
@@ -183,7 +185,8 @@ pub(super) enum SiteAction {
     },
     /// Restore a backup.
     ///
-    /// It needs a running `send` or `listen`. Rooms, playlists, radios and rules that are not in the backup stay as they are.
+    /// It needs a running `send` or `listen`. Rooms, playlists, radios and rules that are not in the backup stay as they are. A new computer
+    /// gets the settings of the room whose name it has.
     #[command(before_help = examples(&[("site import site.json", "")]))]
     Import {
         /// A file from `lanradio site export`; omit it to read standard input.
@@ -265,10 +268,10 @@ pub(super) fn run(
             commands::edit(client, &RemoveStation { station })
         }),
         SiteAction::Export { file } => with_client(console, connect, |client| {
-            print(&commands::export(client, file.as_deref())?)
+            print(&backup::commands::export(client, file.as_deref())?)
         }),
         SiteAction::Import { file } => with_client(console, connect, |client| {
-            commands::import(client, file.as_deref())
+            backup::commands::import(client, file.as_deref())
         }),
         SiteAction::Reset => local::reset(console),
     }

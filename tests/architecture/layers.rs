@@ -46,6 +46,7 @@ const ORDER: &[Folder] = &[
             "saved",
             "announce",
             "timetable",
+            "backup",
             "problems",
             "outlets",
         ],

@@ -243,11 +243,9 @@ fn backup_restores_a_site_that_was_reset() {
     after["timetable"]["clock"] = before["timetable"]["clock"].clone();
     // Another process may have taken the page's port meanwhile.
     after["rooms"][0]["speakers"][0]["page"] = speaker["page"].clone();
-    // A backup does not hold the site's id, so that two buildings can be set up from one.
-    for field in ["id", "host_name"] {
-        assert_ne!(after[field], before[field]);
-        after[field] = before[field].clone();
-    }
+    // The address that the site had until the import is still answered.
+    assert_eq!(after["former_ids"].take().as_array().unwrap().len(), 1);
+    after["former_ids"] = before["former_ids"].clone();
     assert_eq!(after, before);
 }
 

@@ -1,5 +1,7 @@
 //! Reading of request bodies, up to a size limit, and refusal of those that a plain HTML form can send.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::http::{HeaderMap, header};
 use futures_util::StreamExt;
@@ -52,11 +54,21 @@ pub(crate) async fn json_body(
     body: Body,
     limit_bytes: usize,
 ) -> HttpResult<Vec<u8>> {
+    json_body_within(client.shared.limits.idle, headers, body, limit_bytes).await
+}
+
+/// Like [`json_body`], for a body that may take longer.
+pub(crate) async fn json_body_within(
+    timeout: Duration,
+    headers: &HeaderMap,
+    body: Body,
+    limit_bytes: usize,
+) -> HttpResult<Vec<u8>> {
     if is_form(headers) {
         let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
         return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
     }
-    match tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await {
+    match tokio::time::timeout(timeout, read(body, limit_bytes)).await {
         Ok(Ok(bytes)) => Ok(bytes),
         Ok(Err(Unread::TooLong)) => Err(RequestError::new(
             ErrorCode::TooLarge,

@@ -99,7 +99,13 @@ pub(crate) fn years(client: &mut CommandClient<'_>, as_json: bool) -> Result<Str
 /// If no node answers, or this computer is a guest.
 pub(crate) fn rescan(client: &mut CommandClient<'_>, forget: bool) -> Result<(), AppError> {
     client
-        .ask_site(RESCAN, &Rescan { forget })
+        .ask_site(
+            RESCAN,
+            &Rescan {
+                forget,
+                computer: None,
+            },
+        )
         .map_err(with_library_advice)?;
     client.note(if forget {
         "asked all computers to forget the folders that are unavailable"

@@ -16,7 +16,7 @@ use crate::base::storage::{SharedFolder, StorageError};
 use crate::features::resident::holdings::Holdings;
 use crate::network::http_client::Home;
 use crate::network::session::Session;
-use lanradio_catalog::SongId;
+use lanradio_catalog::{Renamed, SongId, VolumeId};
 use lanradio_core::site::{Neighbour, Saved, Site};
 use lanradio_sys::shares::{self, Hang};
 use lanradio_wire::time::Instant;
@@ -28,6 +28,9 @@ const COPIES_EVERY: Duration = Duration::from_secs(1);
 const SAME_AGE: Duration = Duration::from_secs(5);
 /// How long a resident that exits waits for its library to be written.
 const LAST_WRITE_WITHIN: Duration = Duration::from_secs(1);
+
+/// How many nodes without a disk or music are asked about unknown songs. A backup may have been restored through one of them.
+const MAX_VISITORS_ASKED: usize = 8;
 
 /// What the link reports.
 pub(crate) enum Output {
@@ -61,6 +64,8 @@ pub(crate) struct LibraryLink {
     copies_at: Instant,
     /// The file operations that were hanging at the last check.
     hanging: Vec<Hang>,
+    /// The renamed files that wait until this node has the site's latest playlists.
+    renamed: Vec<(VolumeId, u64, Renamed)>,
     outputs: VecDeque<Output>,
 }
 
@@ -118,6 +123,7 @@ impl LibraryLink {
             copies: Default::default(),
             copies_at: Instant::default(),
             hanging: Vec::new(),
+            renamed: Vec::new(),
             outputs: VecDeque::new(),
         }
     }
@@ -141,7 +147,7 @@ impl LibraryLink {
     /// Exchanges updates with the library's thread. If nothing has changed, this only compares a few numbers.
     pub(crate) fn handle_timeout(
         &mut self,
-        site: &Site,
+        site: &mut Site,
         home: Home,
         copies: &Holdings<'_>,
         now: Instant,
@@ -159,6 +165,9 @@ impl LibraryLink {
             match output {
                 service::Output::Warning(text) => self.outputs.push_back(Output::Warning(text)),
                 service::Output::Trouble(error) => self.outputs.push_back(Output::Trouble(error)),
+                service::Output::Renamed(volume, version, renamed) => {
+                    self.renamed.push((volume, version, renamed))
+                }
                 service::Output::Copy(location, answer) => {
                     if let Some(copy) = copies.open(location, self.folder.clone()) {
                         // The requester may have gone.
@@ -166,6 +175,9 @@ impl LibraryLink {
                     }
                 }
             }
+        }
+        if !self.renamed.is_empty() && site.has_latest_playlists() {
+            self.update_playlists(site);
         }
         if self.is_running() {
             self.describe_copies(copies, now);
@@ -212,6 +224,17 @@ impl LibraryLink {
 
     fn is_running(&self) -> bool {
         self.is_own && self.keeper.is_none()
+    }
+
+    fn update_playlists(&mut self, site: &mut Site) {
+        for (volume, version, renamed) in self.renamed.drain(..) {
+            let new_ids = renamed.new_ids.iter().map(|(old, new)| (old.0, new.0));
+            if let Err(refusal) = site.handle_renamed_songs(volume.0, version, &new_ids.collect()) {
+                let text =
+                    format!("the playlists cannot follow the files that were renamed: {refusal}");
+                self.outputs.push_back(Output::Warning(text));
+            }
+        }
     }
 
     /// Sends this node's name, the site's members and their library digests to the library, if they have changed.
@@ -262,12 +285,15 @@ impl LibraryLink {
             let songs = saved.playlists.iter().flat_map(|playlist| &playlist.songs);
             Arc::new(songs.copied().map(SongId).collect())
         };
-        let residents = site.neighbours().filter(|node| {
-            let remembers = node.presence.is_resident || node.presence.library != 0;
-            !wanted.is_empty() && remembers && node.presence.http_port != 0
-        });
+        let (residents, visitors): (Vec<_>, Vec<_>) = site
+            .neighbours()
+            .filter(|node| !wanted.is_empty() && node.presence.http_port != 0)
+            .partition(|node| node.presence.is_resident || node.presence.library != 0);
+        let asked = residents
+            .into_iter()
+            .chain(visitors.into_iter().take(MAX_VISITORS_ASKED));
         let needs = Needs {
-            residents: residents.map(api_address).collect(),
+            residents: asked.map(api_address).collect(),
             wanted,
         };
         if needs == *sent || self.library.send(Input::Needs(needs.clone())) {

@@ -12,6 +12,7 @@ use crate::api::role::GetRole;
 use crate::features::library::request::EnqueueAt;
 use crate::output::device::listing::Device;
 use lanradio_core::site::{Edit, Move, Saved};
+use lanradio_wire::site::{Key, Value};
 
 calls! {
     /// A request about the whole site.
@@ -38,12 +39,12 @@ impl Request for GetSite {
     const SCOPE: Scope = Scope::Site;
 }
 
-/// A backup of the site, as the text of its file.
+/// The document's values that belong in a backup.
 #[derive(Debug)]
 pub struct ExportSite;
 
 impl Request for ExportSite {
-    type Response = String;
+    type Response = Vec<(Key, Value)>;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
 }

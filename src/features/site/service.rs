@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use super::backup;
 use super::edits::{Edits, NO_TICKET};
 use super::introduction::Introduction;
 use super::report::Report;
@@ -18,7 +17,9 @@ use crate::base::storage::Storage;
 use crate::base::storage::identity::Identity;
 use crate::base::storage::site_file::SiteFile;
 use crate::reporting::notice::{Merge, Notice};
-use lanradio_core::site::{Confirmation, Edit, GuestMode, Replacement, Site, Write};
+use lanradio_core::site::{
+    Confirmation, Edit, GuestMode, Origin, Replacement, Site, Write, backup,
+};
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::Timetable;
 use lanradio_wire::directory::is_same_name;
@@ -110,7 +111,10 @@ impl SiteService {
     ) {
         match call {
             SiteCall::GetSite(call) => self.outputs.push_back(Output::Report(call.reply)),
-            SiteCall::ExportSite(call) => call.respond(|_| Ok(backup::write(site.document()))),
+            SiteCall::ExportSite(call) => call.respond(|_| {
+                let origins = Origin::backup(site.document(), site.presence().identity);
+                Ok([backup(site.document()), origins].concat())
+            }),
             SiteCall::EditSite(Call { request, reply }) => {
                 self.handle_edit(request.number, request.edit, reply, site, now);
             }

@@ -76,7 +76,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
         list(sounds.filter(|sound| !table.has_sound(sound))).map(|names| {
             Condition::new(
                 Code::CannotRing,
-                format!("the site has no sound named {names}"),
+                format!("the site has no sound named {names}, so the built-in bell rings instead"),
                 "add it on the web page or with lanradio schedule sound add FILE",
             )
         }),

@@ -14,12 +14,14 @@ use crate::api::request::Request;
 use crate::features::library::request::Added;
 use crate::sources::upload::spool::Spool;
 use lanradio_timetable::bells::Entry;
+use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Edit, Rule, RuleId, SoundId, Timetable};
 
 calls! {
     /// A request about the timetable.
     TimetableCall {
         GetSituation, GetTimetable, EditTimetable, CheckMusic, TryRule, SetTime, GetLog, GetOwnLog, MayAddSound, AddSound, GetSound,
+        GetRecordings, RestoreSounds,
     }
 }
 
@@ -209,5 +211,25 @@ pub struct GetSound(pub SoundId);
 impl Request for GetSound {
     type Response = Vec<u8>;
     const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The names of the timetable's sounds, each with this node's copy if it has one.
+#[derive(Debug)]
+pub struct GetRecordings;
+
+impl Request for GetRecordings {
+    type Response = Vec<(String, Option<Recording>)>;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Stores the sounds of a backup that has just been restored, and responds once they would survive the loss of this node.
+#[derive(Debug)]
+pub struct RestoreSounds(pub Vec<Recording>);
+
+impl Request for RestoreSounds {
+    type Response = ();
+    const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
 }

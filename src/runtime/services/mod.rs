@@ -45,7 +45,7 @@ use crate::output::amplifier::Amplifier;
 use crate::output::speaker::Speaker;
 use crate::reporting::notice::{DeviceNews, Notice};
 use crate::server::discovery::advertiser::{self, Advertiser};
-use crate::server::discovery::site_id::{self, Membership, PublicId};
+use crate::server::discovery::site_id::{Membership, PublicId};
 use crate::sources::encoder::Encoding;
 pub(crate) use interface::{Output, Parts, Purpose, ServerState};
 use lanradio_core::site::{Activity, Site};
@@ -212,7 +212,7 @@ impl<P: Platform> Services<P> {
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
-        site_id::record_origin(&mut self.site, now);
+        self.site.record_origin(now);
         self.end_unused_stations();
         self.review_problems();
         while let Some(warning) = self.storage.as_ref().and_then(Storage::poll_warning) {
@@ -270,6 +270,8 @@ impl<P: Platform> Services<P> {
         let id = Membership::of(&self.session).id(&self.site, self.now());
         report.id = id.map(|id| id.to_string());
         report.host_name = id.map(PublicId::host_name);
+        let former = Membership::of(&self.session).stored_ids(&self.site).skip(1);
+        report.former_ids = former.map(|id| id.to_string()).collect();
         report.add_last_stations(&view, self.site.document());
         report.mark_temporary(&view, |home| {
             self.timetable.has_opening_hours(home, self.now())
@@ -386,7 +388,7 @@ impl<P: Platform> Services<P> {
             cache: member.song_cache.as_ref(),
         };
         self.library
-            .handle_timeout(&self.site, self.session.home(), &holdings, now);
+            .handle_timeout(&mut self.site, self.session.home(), &holdings, now);
     }
 
     /// Runs the mixer and the clip protocol, after the turn's music and the timetable's sounds.

@@ -10,12 +10,9 @@ use std::net::SocketAddr;
 use serde::Serialize;
 
 use crate::network::session::{Platform, Session};
-use lanradio_core::site::{self, Kind, Site};
-use lanradio_wire::site::{Key, SiteId, Value};
+use lanradio_core::site::{self, Site};
+use lanradio_wire::site::{SiteId, Value};
 use lanradio_wire::time::Instant;
-
-/// The identity of all sites that began with release 16134ff4.
-const INHERITED: u64 = 0;
 
 /// The id by which people and other programs know a site. It is shown as eight hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +25,7 @@ enum Origin<'a> {
     Open,
     /// The id of its identity.
     Identity(u64),
-    /// The value that [`record_origin`] has stored.
+    /// The id of a speaker, for a site that began with 0.1.2.
     Recorded(&'a Value),
 }
 
@@ -55,7 +52,7 @@ impl Membership {
         let awaits_identity =
             presence.identity.is_some() || presence.is_resident || !site.is_settled(now);
         if awaits_identity {
-            self.stored_id(site)
+            self.stored_ids(site).next()
         } else {
             self.open_id()
         }
@@ -63,16 +60,18 @@ impl Membership {
 
     /// All host names of the site. It keeps the one that it had before its first resident, because that may be in print.
     pub(crate) fn host_names(self, site: &Site) -> Vec<String> {
-        let ids = self.stored_id(site).into_iter().chain(self.open_id());
+        let ids = self.stored_ids(site).chain(self.open_id());
         ids.map(PublicId::host_name).collect()
     }
 
-    fn stored_id(self, site: &Site) -> Option<PublicId> {
-        let origin = match site.presence().identity?.id {
-            INHERITED => Origin::Recorded(recorded_origin(site)?),
-            id => Origin::Identity(id),
-        };
-        Some(self.hash(&origin))
+    /// The ids that the residents store: the present one, and then those that the site has had.
+    pub(crate) fn stored_ids(self, site: &Site) -> impl Iterator<Item = PublicId> {
+        site.origins().into_iter().map(move |origin| match origin {
+            site::Origin::Identity(id) => self.hash(&Origin::Identity(id)),
+            site::Origin::Speaker(id) => {
+                self.hash(&Origin::Recorded(&Value::Number(id.cast_signed())))
+            }
+        })
     }
 
     fn open_id(self) -> Option<PublicId> {
@@ -97,36 +96,11 @@ impl fmt::Display for PublicId {
     }
 }
 
-/// Stores what distinguishes a site of release 16134ff4 from its neighbours, unless that has been done. Call it once a second.
-///
-/// The value is the lowest id of the site's resident speakers, so that computers which are updated separately store the same one.
-pub(crate) fn record_origin(site: &mut Site, now: Instant) {
-    let presence = site.presence();
-    let is_inherited = presence.identity.is_some_and(|own| own.id == INHERITED);
-    let may_record = is_inherited && presence.is_resident && site.is_settled(now);
-    if !may_record || recorded_origin(site).is_some() {
-        return;
-    }
-    let members = site.view().rooms.into_iter().flat_map(|room| room.members);
-    let residents = members.filter(|member| member.kind == Kind::Resident);
-    let lowest = residents.map(|member| member.speaker.id.0).min();
-    let origin = lowest.unwrap_or(site.process().0).cast_signed();
-    site.assume(vec![(origin_key(), Some(Value::Number(origin)))]);
-}
-
-fn recorded_origin(site: &Site) -> Option<&Value> {
-    site.document().field(&origin_key())?.value.as_ref()
-}
-
-fn origin_key() -> Key {
-    Key::new("origin", "site", "speaker")
-}
-
 #[cfg(test)]
 mod tests {
     use lanradio_core::site::{Config, Contents, Flags};
     use lanradio_wire::NodeId;
-    use lanradio_wire::site::{Field, Stamp};
+    use lanradio_wire::site::{Field, Key, Stamp};
 
     use super::*;
 
@@ -159,7 +133,7 @@ mod tests {
 
     fn settled(mut site: Site) -> Site {
         site.handle_timeout(LATER);
-        record_origin(&mut site, LATER);
+        site.record_origin(LATER);
         site
     }
 

@@ -39,7 +39,8 @@ const PUBLIC_PATHS: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
 const SIGNATURE: &str = "x-lanradio-signature";
 
 /// The paths to which the command line sends files, which it signs as a whole.
-const FILE_PATHS: [&str; 5] = [
+const FILE_PATHS: [&str; 6] = [
+    "/api/v1/site/import",
     "/api/v1/schedule/sounds",
     "/api/v1/schedule/import",
     "/api/v1/schedule/import/preview",
@@ -47,7 +48,7 @@ const FILE_PATHS: [&str; 5] = [
     "/api/v1/schedule/holidays/preview",
 ];
 /// The timeout for receiving such a file.
-const FILE_TIMEOUT: Duration = Duration::from_secs(60);
+const FILE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The access that a request is granted.
 #[derive(Clone, Copy)]

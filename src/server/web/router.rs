@@ -14,7 +14,7 @@ use crate::api::code::ErrorCode;
 use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content, error_json, no_such_path, refused};
-use crate::features::{announce, library, outlets, saved, site, station, timetable};
+use crate::features::{announce, backup, library, outlets, saved, site, station, timetable};
 
 /// The longest error message from axum that is passed on.
 const MAX_REASON_BYTES: usize = 1_024;
@@ -52,6 +52,7 @@ fn router() -> Router {
         .merge(outlets::routes::routes())
         .merge(saved::routes::routes())
         .merge(site::routes::routes())
+        .merge(backup::routes::routes())
         .merge(station::routes::routes())
         .merge(timetable::routes::routes())
         .merge(events::routes())

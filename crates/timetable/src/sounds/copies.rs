@@ -227,7 +227,8 @@ impl Copies {
         self.is_in_use && self.disk.as_ref().is_some_and(Disk::is_busy)
     }
 
-    fn is_reading(&self) -> bool {
+    /// Whether sounds may still come from the disk. A disk that hangs is not waited for.
+    pub fn is_reading(&self) -> bool {
         self.disk.as_ref().is_some_and(Disk::is_awaited)
     }
 

@@ -1,5 +1,6 @@
 //! The routes that browse the library. They read its latest catalog, and ask the node's thread only for a client's role.
 
+mod away;
 pub(crate) mod covers;
 mod nodes;
 mod selection;
@@ -106,6 +107,7 @@ pub(crate) fn routes() -> Router {
         .route(&GENRES.path, get(genres))
         .route(&YEARS.path, get(years))
         .route("/api/v1/library/folders", get(folders))
+        .route(away::PATH, get(away::get))
         .route(&RESCAN.path, post(rescan))
         .merge(nodes::routes())
         .merge(uploads::routes())
@@ -144,6 +146,14 @@ pub(crate) fn describe(api: &mut Description) {
         .query::<Paging>()
         .query::<FolderQuery>()
         .json::<FolderContents>();
+    api.get(
+        away::PATH,
+        "The folders that are away, and the songs that only they have",
+    )
+    .permission(crate::api::access::Permission::Control)
+    .query::<Paging>()
+    .query::<away::AwayQuery>()
+    .json::<away::AwayFolders>();
     api.endpoint(&RESCAN, "Make every computer check its folders");
     uploads::describe(api);
 }
@@ -198,6 +208,9 @@ pub(crate) struct Rescan {
     /// Whether the folders that are away leave the library.
     #[serde(default)]
     pub(crate) forget: bool,
+    /// With `forget`: only those of the computer with this name, and nothing is rescanned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) computer: Option<String>,
 }
 
 /// Only staff see where the folders are on their computers.
@@ -388,7 +401,7 @@ async fn rescan(
         _ => (None, Vec::new()),
     };
     check_request(&uri, &bytes, &[], fields_of::<Rescan>())?;
-    let Some(Rescan { forget }) = arguments else {
+    let Some(Rescan { forget, computer }) = arguments else {
         return Err(RequestError::Invalid(
             r#"send no body, or {"forget": true}"#.into(),
         ));
@@ -398,11 +411,21 @@ async fn rescan(
             "only staff can rescan the library; sign in with the password, or run lanradio on a computer that sends or listens",
         )
         .await?;
-    Ok(start_rescan(&library, forget, true))
+    match computer {
+        Some(computer) if forget => Ok(start(&library, Input::Forget(computer))),
+        Some(_) => Err(RequestError::Invalid(
+            r#"computer needs "forget": true; a rescan checks all computers"#.into(),
+        )),
+        None => Ok(start_rescan(&library, forget, true)),
+    }
 }
 
 fn start_rescan(library: &SiteLibrary, forgets: bool, spreads: bool) -> Response {
-    if library.send(Input::Rescan { forgets, spreads }) {
+    start(library, Input::Rescan { forgets, spreads })
+}
+
+fn start(library: &SiteLibrary, input: Input) -> Response {
+    if library.send(input) {
         json(&Done::PLAIN)
     } else {
         refused(ErrorCode::Busy, "the library is busy; try again")

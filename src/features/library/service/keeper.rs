@@ -23,7 +23,7 @@ use crate::features::library::upload_folder::{LISTED_IN, UploadFolder, library_p
 use crate::network::neighbours::is_own;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
-use lanradio_catalog::{FormerSongs, Record, SongId, Volume, VolumeId};
+use lanradio_catalog::{FormerSongs, Record, Renamed, SongId, Volume, VolumeId};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_wire::clip;
@@ -133,6 +133,8 @@ impl Keeper {
             Input::Beacons(beacons) => self.replica.handle_beacons(&beacons),
             Input::Needs(needs) => self.memory.handle_needs(needs, now),
             Input::Remembered(songs) => self.memory.handle_answers(songs, now),
+            Input::Restored(songs) => self.memory.add(songs),
+            Input::Forget(computer) => self.replica.handle_forget(Some(&computer)),
             Input::Renamed => self.rename(),
             Input::Goodbye(process) => self.replica.handle_goodbye(process),
             Input::Copies(copies) => self.publisher.handle_copies(copies),
@@ -290,7 +292,25 @@ impl Keeper {
             followed.omissions.clone_from(&scan.omissions);
         }
         let (volume, state) = followed.handle_scan(scan);
+        if state == State::Ready {
+            self.report_renamed(&volume);
+        }
         self.offer(volume, &folder, is_lasting, state);
+    }
+
+    /// Compares the result of a scan with the last complete one. Only the node that has the files does, because others may miss a version.
+    fn report_renamed(&mut self, new: &Volume) {
+        let mut versions = self.replica.superseded().chain(self.replica.versions());
+        let Some(old) = versions.find(|version| version.listing.id == new.id()) else {
+            return;
+        };
+        let renamed = Renamed::between(&old.volume, new);
+        if !renamed.new_ids.is_empty() {
+            self.memory
+                .add(FormerSongs::displaced(&old.volume, &renamed));
+            self.shared
+                .emit(Output::Renamed(new.id(), old.listing.digest, renamed));
+        }
     }
 
     fn offer(&mut self, volume: Arc<Volume>, folder: &str, is_lasting: bool, state: State) {
@@ -371,7 +391,7 @@ impl Keeper {
         let scanners = self.roots.values().filter_map(|root| root.scanner.as_ref());
         scanners.for_each(Scanner::rescan);
         if forgets {
-            self.replica.handle_forget();
+            self.replica.handle_forget(None);
         }
         if spreads {
             *self.to_spread.get_or_insert(false) |= forgets;

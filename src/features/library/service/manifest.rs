@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::library::omissions::Omissions;
 use lanradio_catalog::VolumeId;
+use lanradio_wire::directory::is_same_name;
 
 /// The most volumes in a site, and in each list of a manifest.
 pub(crate) const MAX_VOLUMES: usize = 512;
@@ -108,6 +109,11 @@ pub(crate) fn listed_omissions<'a>(
 impl Listing {
     pub(crate) fn is_offered(&self) -> bool {
         self.state != State::Away
+    }
+
+    /// Whether it is on the computer with this name; `None` means any computer.
+    pub(crate) fn is_on(&self, computer: Option<&str>) -> bool {
+        computer.is_none_or(|name| is_same_name(name, &self.computer))
     }
 
     /// The folder's name without its path, whichever system it is on.

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::manifest::State;
 use super::replica::Version;
 use lanradio_catalog::{Catalog, FormerSongs, SongId, Volume};
 use lanradio_core::doubling_delay::DoublingDelay;
@@ -23,7 +24,7 @@ const MAX_ASK_AFTER: Duration = Duration::from_secs(3_600);
 pub(crate) struct Needs {
     /// The songs of the saved playlists.
     pub(crate) wanted: Arc<BTreeSet<SongId>>,
-    /// The API addresses of the other residents, and of the nodes that offer music.
+    /// The API addresses of the other residents, of the nodes that offer music, and of a few more.
     pub(crate) residents: Vec<SocketAddr>,
 }
 
@@ -91,10 +92,11 @@ impl Memory {
                     && !volumes.iter().any(|new| new.volume.contains(id))
             };
             self.add(FormerSongs::of(&old.volume, has_left));
-            for new in volumes
-                .iter()
-                .filter(|new| new.listing.id == old.listing.id)
-            {
+            // In the middle of a scan, a renumbered file would look like one with new tags.
+            let is_complete = |version: &Version<_>| version.listing.state != State::Scanning;
+            for new in volumes.iter().filter(|new| {
+                new.listing.id == old.listing.id && is_complete(new) && is_complete(&old)
+            }) {
                 self.add(self.songs.retagged(&old.volume, &new.volume));
             }
         }
@@ -127,7 +129,7 @@ impl Memory {
         self.ask_at.filter(|_| !self.is_asking)
     }
 
-    fn add(&mut self, songs: FormerSongs) {
+    pub(super) fn add(&mut self, songs: FormerSongs) {
         if !songs.is_empty() {
             let mut all = FormerSongs::clone(&self.songs);
             all.extend(songs, &self.needs.wanted);

@@ -14,7 +14,7 @@
 mod client;
 mod clones;
 pub(crate) mod covers;
-mod files;
+pub(crate) mod files;
 mod finding;
 mod followed;
 mod holders;
@@ -48,7 +48,7 @@ use crate::network::http_client::Home;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
 pub(crate) use keeper::Keeper;
-use lanradio_catalog::{Catalog, FormerSongs, Record, SongId, Volume, VolumeId};
+use lanradio_catalog::{Catalog, FormerSongs, Record, Renamed, SongId, Volume, VolumeId};
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
 use lanradio_wire::NodeId;
@@ -97,6 +97,10 @@ pub(crate) enum Input {
     Needs(memory::Needs),
     /// What the other residents remember.
     Remembered(FormerSongs),
+    /// The songs of a backup that are not in the library yet.
+    Restored(FormerSongs),
+    /// Drop the volumes that are away on the computer with this name. The tombstones reach the other nodes in the manifest.
+    Forget(String),
     /// The name in [`Network`] has changed.
     Renamed,
     /// This process has exited in an orderly way.
@@ -135,6 +139,8 @@ pub(crate) enum Output {
     Trouble(StorageError),
     /// Answer with the copy of the song at this location, or drop the sender if there is none.
     Copy(u64, Sender<ReadCopy>),
+    /// Files of this volume were renamed since the version with this digest, so the playlists need their new ids.
+    Renamed(VolumeId, u64, Renamed),
 }
 
 /// This node's name and address, and the addresses of its peers.

@@ -7,27 +7,15 @@ use std::path::{Path, PathBuf};
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::base::storage::folder::Folder;
-use crate::base::storage::{site_file, slots};
-use lanradio_core::site::Document;
+use crate::base::storage::slots;
 use lanradio_sys::system::files::{service_state_folders, state_folder};
 
-/// The document that this computer has stored; `None` if it has none that this user can read.
-pub(super) fn read(console: &mut dyn Console) -> Option<Document> {
-    let mut merged = Document::default();
-    for path in state_folders()
-        .iter()
-        .flat_map(|state| slots::existing(state))
-    {
-        let (contents, error) = site_file::read(&Folder::at(path, None));
-        if let Some(error) = error {
-            console.warn(&error.to_string());
-        }
-        for (key, field) in contents.document.fields() {
-            merged.merge(key, field);
-        }
-    }
-    let has_fields = merged.fields().next().is_some();
-    has_fields.then_some(merged)
+/// The folders of this computer's resident nodes, as far as this user can read them.
+pub(crate) fn resident_folders() -> Vec<Folder> {
+    let paths = state_folders()
+        .into_iter()
+        .flat_map(|state| slots::existing(&state));
+    paths.map(|path| Folder::at(path, None)).collect()
 }
 
 /// Deletes everything that this computer's resident nodes have stored, except for the uploads. Volumes and device clocks are kept too,

@@ -5,19 +5,14 @@ pub(crate) mod local;
 pub(crate) mod survey;
 pub(crate) mod table;
 
-use std::fs::{self, File};
-use std::io::Read;
-use std::path::Path;
-
 use serde_json::json;
 
-use super::backup;
 use super::commands::table::table;
 use super::problems::with_evident_problems;
 use super::report::{Report, Room, Speaker};
+use super::routes::SITE;
 use super::routes::room_settings::SetRoomSetting;
 use super::routes::rooms::Tune;
-use super::routes::{EXPORT, IMPORT, SITE};
 use super::settings::to_text;
 use crate::api::command::Command;
 use crate::api::endpoint::{Timeout, UNNAMED};
@@ -31,9 +26,6 @@ use confirmation::Confirm;
 use lanradio_core::site::OFF;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
-
-/// The largest backup that is read. Nodes accept it if it has at most 4 MiB without its white space.
-const MAX_BACKUP_BYTES: u64 = 8 << 20;
 
 /// Where `tune` moves a room, and for how long.
 pub(crate) struct Destination<'a> {
@@ -195,70 +187,6 @@ pub(crate) fn fetch(client: &mut CommandClient<'_>) -> Result<Option<Report>, Ap
 pub(crate) fn try_fetch(client: &mut CommandClient<'_>) -> Option<Report> {
     let report = client.call(SITE.within(Timeout::Optional), &()).ok()?;
     Some(with_evident_problems(report))
-}
-
-/// Writes a backup to `file`, or returns it. If no node is running, it comes from this computer's disk.
-///
-/// # Errors
-/// If there is no site to back up, or the file cannot be written.
-pub(crate) fn export(
-    client: &mut CommandClient<'_>,
-    file: Option<&Path>,
-) -> Result<String, AppError> {
-    let text = match client.ask_site(EXPORT, &()) {
-        Ok(response) => String::from_utf8_lossy(&response.into_bytes()).into_owned(),
-        Err(error @ ClientError::NoNode(_)) => {
-            let document = local::read(client.console).ok_or(error)?;
-            client
-                .console
-                .note("no lanradio is running, so this is the copy that this computer has stored");
-            backup::write(&document)
-        }
-        Err(error) => return Err(error.into()),
-    };
-    let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
-        return Ok(text);
-    };
-    let cannot = |error| {
-        AppError::Files(format!(
-            "cannot write {}: {error}; choose another file",
-            file.display()
-        ))
-    };
-    fs::write(file, text)
-        .map(|()| String::new())
-        .map_err(cannot)
-}
-
-/// Restores a backup from `file`, or from standard input.
-///
-/// # Errors
-/// If it is not a valid backup, or no node is running. Nothing has changed then.
-pub(crate) fn import(client: &mut CommandClient<'_>, file: Option<&Path>) -> Result<(), AppError> {
-    let file = file.filter(|file| file.as_os_str() != "-");
-    let name = file.map_or("standard input".into(), |file| file.display().to_string());
-    let failed = |error: &dyn std::fmt::Display| {
-        AppError::Files(sanitize(&format!("cannot import {name}: {error}")))
-    };
-    let mut bytes = Vec::new();
-    let read = match file {
-        Some(file) => {
-            File::open(file).and_then(|file| file.take(MAX_BACKUP_BYTES).read_to_end(&mut bytes))
-        }
-        None => std::io::stdin()
-            .take(MAX_BACKUP_BYTES)
-            .read_to_end(&mut bytes),
-    };
-    read.map_err(|error| failed(&error))?;
-    // PowerShell's `>` writes UTF-16, and Notepad may add a byte order mark.
-    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
-    backup::parse(text.as_bytes()).map_err(|error| failed(&error))?;
-    let backup = serde_json::from_str(&text).map_err(|error| failed(&error))?;
-    let done = client.call(IMPORT, &backup)?;
-    client.note(&format!("restored the backup from {name}"));
-    warn_unless_applied(done, client.console);
-    warn_unless_stored(done.is_stored(), client.console);
-    Ok(())
 }
 
 /// Warns if no computer has stored an edit on its disk.

@@ -31,6 +31,8 @@ pub struct Report {
     pub id: Option<String>,
     /// The `.local` name under which a running computer serves the web page on port 7777; `None` without an id.
     pub host_name: Option<String>,
+    /// The ids that the site had before it was restored or joined another. Their `.local` names are still answered.
+    pub former_ids: Vec<String>,
     /// The site's name.
     pub name: Option<String>,
     /// The limit for rooms that have none of their own.
@@ -158,6 +160,8 @@ pub struct Speaker {
     /// Which of `name`, `station`, `delay`, `channel`, `bass`, `treble` and `device` its own flags determine. `device` is listed only for a
     /// resident.
     pub fixed: Vec<String>,
+    /// The ids of the speakers whose place it has taken, oldest first.
+    pub replaces: Vec<String>,
 }
 
 /// A station, on air or not.
@@ -359,6 +363,7 @@ impl Speaker {
             muted: speaker.volume.is_muted,
             max_volume_percent: speaker.max_volume,
             settings: SettingFields(member.values.clone()),
+            replaces: member.replaces.iter().map(ToString::to_string).collect(),
             fixed: fixed
                 .filter(|(_, is_fixed)| *is_fixed)
                 .map(|(name, _)| name.into())

@@ -6,31 +6,22 @@ pub(crate) mod room_settings;
 pub(crate) mod rooms;
 
 use axum::Router;
-use axum::body::Body;
-use axum::http::{HeaderMap, Uri};
-use axum::routing::{get, post};
+use axum::routing::get;
 use serde::Serialize;
 
 use crate::api::command::{Context, router};
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout, UNNAMED};
-use crate::api::error::RequestError;
-use crate::api::http::arguments::check_query;
-use crate::api::http::body::{command_number, json_body};
 use crate::api::http::client::RouteClient;
-use crate::api::http::response::{HttpResult, JSON, content, json};
+use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
 use crate::api::role::GetRole;
-use crate::features::site::backup;
 use crate::features::site::report::Report;
-use crate::features::site::request::{EditSite, ExportSite, GetSite};
+use crate::features::site::request::{EditSite, GetSite};
 use crate::reporting::monitor::problem::Problem;
 use devices::DEVICES;
 use lanradio_core::site::Edit;
-
-/// The largest backup, with full playlists and a full timetable.
-const MAX_BACKUP_BYTES: usize = 4 << 20;
 
 /// The rooms and stations.
 pub(crate) const SITE: Endpoint<(), Report> =
@@ -38,12 +29,6 @@ pub(crate) const SITE: Endpoint<(), Report> =
 /// What is wrong in the site.
 const PROBLEMS: Endpoint<(), Problems> =
     Endpoint::new(Form::Get, "/api/v1/problems", Timeout::Ordinary);
-/// A backup, as the text of its file.
-pub(crate) const EXPORT: Endpoint<(), String> =
-    Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::Ordinary);
-/// Restores a backup.
-pub(crate) const IMPORT: Endpoint<serde_json::Value, Done> =
-    Endpoint::new(Form::Json, "/api/v1/site/import", Timeout::Ordinary);
 
 /// The response of [`PROBLEMS`].
 #[derive(Debug, Serialize)]
@@ -60,8 +45,6 @@ pub(crate) fn routes() -> Router {
         .route(&SITE.path, get(show))
         .route(&PROBLEMS.path, get(problems))
         .route(&DEVICES.path, get(devices::list))
-        .route(&EXPORT.path, get(export))
-        .route(&IMPORT.path, post(import))
 }
 
 /// Adds the routes to the OpenAPI description.
@@ -73,12 +56,6 @@ pub(crate) fn describe(api: &mut Description) {
     api.endpoint(&PROBLEMS, "What is wrong in the site");
     api.endpoint(&DEVICES, "The sound devices of a speaker's computer")
         .request::<crate::features::site::request::GetDevices>();
-    api.get(&EXPORT.path, "A backup of the site")
-        .request::<ExportSite>()
-        .json::<backup::Backup>();
-    api.post(&IMPORT.path, "Restore a backup")
-        .body::<backup::Backup>()
-        .json::<Done>();
     api.commands([rooms::table(), options::table()].concat());
     room_settings::describe(api);
 }
@@ -97,27 +74,6 @@ async fn show(client: RouteClient) -> HttpResult {
 async fn problems(client: RouteClient) -> HttpResult {
     let problems = client.call(GetSite).await?.problems;
     Ok(json(&Problems { problems }))
-}
-
-/// `GET /api/v1/site/export`.
-async fn export(client: RouteClient) -> HttpResult {
-    let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
-    client.require_staff(why).await?;
-    Ok(content(JSON, client.call(ExportSite).await?))
-}
-
-/// `POST /api/v1/site/import`.
-async fn import(client: RouteClient, uri: Uri, headers: HeaderMap, body: Body) -> HttpResult {
-    let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
-    check_query(&uri, &[], &[])?;
-    let values = backup::parse(&bytes).map_err(|error| RequestError::Invalid(error.to_string()))?;
-    let number = command_number(None)?;
-    client
-        .call_for_json(EditSite {
-            number,
-            edit: Edit::Import(values),
-        })
-        .await
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.

@@ -92,7 +92,7 @@ impl Bells {
             lead: speaker.lead(),
             is_muted: settings.volume.is_silent(),
             has_device: speaker.readiness() == Sound::Ready,
-            frames: &|name| Some(sounds.get(name)?.len() as u32),
+            frames: &|name| Some(sounds.for_bell(name)?.len() as u32),
         };
         self.machine.handle_timeout(&view, now);
         let mut logged = Vec::new();
@@ -182,7 +182,7 @@ fn play(action: Output, sounds: &Sounds, speaker: &mut dyn ClipPlayer) {
             clock,
             bell,
         } => {
-            if let Some(packets) = sounds.get(&bell.sound) {
+            if let Some(packets) = sounds.for_bell(&bell.sound) {
                 speaker.extend_clip(clip_id(number), packets.to_vec());
                 speaker.schedule_clip(clip_id(number), clock, Some(packets.len() as u64));
             }

@@ -245,8 +245,13 @@ impl TimetableService {
                     Ok(sound)
                 });
             if listed.is_ok() {
-                self.sounds
-                    .handle_upload(&upload, &self.table, cx.site, now, &mut self.outputs);
+                self.sounds.handle_recording(
+                    &upload.recording,
+                    &self.table,
+                    cx.site,
+                    now,
+                    &mut self.outputs,
+                );
             }
             self.uploads.handle_listed(upload, listed, now);
         }

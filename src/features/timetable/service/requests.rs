@@ -56,7 +56,9 @@ impl TimetableService {
                 }
                 _ => true,
             },
-            TimetableCall::GetSituation(_) | TimetableCall::GetTimetable(_) => true,
+            TimetableCall::GetSituation(_)
+            | TimetableCall::GetTimetable(_)
+            | TimetableCall::GetRecordings(_) => true,
             _ => false,
         };
         if can_wait && !self.is_ready(cx) && self.early.0.len() < MAX_EARLY {
@@ -149,6 +151,21 @@ impl TimetableService {
             TimetableCall::MayAddSound(call) => call.respond(|_| self.uploads.check_room()),
             TimetableCall::AddSound(call) => self.uploads.handle_call(call, &self.sounds),
             TimetableCall::GetSound(call) => call.respond(|GetSound(id)| self.sounds.file(id)),
+            TimetableCall::GetRecordings(call) => {
+                call.respond(|_| Ok(self.sounds.recordings(&self.table)))
+            }
+            TimetableCall::RestoreSounds(Call { request, reply }) => {
+                for recording in &request.0 {
+                    self.sounds.handle_recording(
+                        recording,
+                        &self.table,
+                        cx.site,
+                        now,
+                        &mut self.outputs,
+                    );
+                }
+                self.uploads.answer_when_safe(reply, now);
+            }
         }
     }
 

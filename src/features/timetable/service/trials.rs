@@ -79,7 +79,7 @@ impl Trials {
             now >= trial.deadline || site.is_settled(now) && sounds.get(&trial.sound).is_some()
         };
         for trial in self.waiting.extract_if(.., is_due) {
-            let Some(packets) = sounds.get(&trial.sound) else {
+            let Some(packets) = sounds.for_bell(&trial.sound) else {
                 trial.purpose.refuse(RequestError::System(format!(
                     "this computer does not have the sound {} yet; try again, or see the warnings of lanradio schedule",
                     sanitize(&trial.sound)
@@ -89,7 +89,13 @@ impl Trials {
             match (trial.purpose.audience(site), trial.purpose) {
                 (Ok(audience), TrialPurpose::Bell(_, reply)) => {
                     let rooms = sanitized(&audience.reached(&[]));
-                    let warnings = sanitized(&audience.warnings(&[]));
+                    let mut warnings = sanitized(&audience.warnings(&[]));
+                    if sounds.get(&trial.sound).is_none() {
+                        let sound = sanitize(&trial.sound);
+                        warnings.push(format!(
+                            "the sound {sound} is missing, so this is the built-in bell"
+                        ));
+                    }
                     let reply = reply.map(|()| Trial::Bell { rooms, warnings });
                     outputs.push_back(Output::Announce(audience, packets.to_vec(), reply));
                 }

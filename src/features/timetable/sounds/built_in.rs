@@ -10,6 +10,8 @@ use lanradio_media::voice::VoiceEncoder;
 use lanradio_sys::thread::{self, ThreadError};
 use lanradio_sys::wait::Waker;
 
+/// The name of the sound that rings in place of a missing one.
+pub(crate) const BELL: &str = "bell";
 /// The name of the alarm's default sound.
 pub(crate) const SIREN: &str = "siren";
 /// The highest sample, as for an announcement: −6 dBFS.
@@ -17,7 +19,7 @@ const PEAK: f32 = 0.5;
 
 /// Each sound's name, its length in seconds, and its signal as a function of time.
 const RECIPES: [Recipe; 3] = [
-    ("bell", 3.0, bell),
+    (BELL, 3.0, bell),
     ("chime", 3.0, chime),
     (SIREN, 3.5, siren),
 ];

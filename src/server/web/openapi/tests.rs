@@ -13,7 +13,7 @@ use serde_json::{Serializer, Value, json};
 use super::{DOCUMENT, PATH};
 use crate::api::description::Description;
 use crate::api::http::limits::Limits;
-use crate::features::{announce, library, outlets, saved, site, station, timetable};
+use crate::features::{announce, backup, library, outlets, saved, site, station, timetable};
 use crate::network::http_client::NONCE;
 use crate::server::backend::Backend;
 use crate::server::web::router::{ROUTER, UNKNOWN_COMMANDS};
@@ -136,6 +136,7 @@ fn description() -> Description {
     api.feature("server", page::describe);
     api.feature("server", super::describe);
     api.feature("site", site::routes::describe);
+    api.feature("site", backup::routes::describe);
     api.feature("station", station::routes::describe);
     api.feature("streams", events::describe);
     api.feature("streams", outlets::routes::describe);

@@ -158,9 +158,9 @@ impl<V: Clone> Replica<V> {
         });
     }
 
-    /// Drops every volume that nobody offers.
-    pub(crate) fn handle_forget(&mut self) {
-        self.tombstone_all(|_| true);
+    /// Drops the volumes that nobody offers: those of one computer, or all.
+    pub(crate) fn handle_forget(&mut self, computer: Option<&str>) {
+        self.tombstone_all(|entry| entry.current.listing.is_on(computer));
     }
 
     /// Handles the result of a fetch, which is `None` if the fetch failed.

@@ -192,10 +192,10 @@ fn volume_of_a_crashed_sender_expires_everywhere_at_once() {
 fn forgotten_volume_returns_only_with_an_offer() {
     let mut site = Site::offering(3, true);
     let stored = site.kill(3).stored();
-    site.node(2).handle_forget();
+    site.node(2).handle_forget(None);
     site.scan(1, 1, State::Away);
     site.assert_all(&[(1, State::Away)]);
-    site.node(2).handle_forget();
+    site.node(2).handle_forget(None);
     site.restart(4, stored, &[]);
     site.assert_all(&[]);
     site.assert_quiet();

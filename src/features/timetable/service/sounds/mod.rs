@@ -12,7 +12,7 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::base::storage::{Disk, Lane, Storage};
 use crate::features::timetable::sounds::Packets;
-use crate::features::timetable::sounds::built_in::SIREN;
+use crate::features::timetable::sounds::built_in::{BELL, BuiltIn, SIREN};
 use crate::features::timetable::sounds::files::{self, Done};
 use crate::network::http_client::{FetchError, Fetched, Job};
 use crate::reporting::monitor::problem::{Code, Condition, list};
@@ -21,7 +21,7 @@ pub(crate) use encoding::{EncoderThreads, SoundEncoder};
 use lanradio_core::site::Site;
 use lanradio_core::station::random::Random;
 use lanradio_sys::thread::ThreadError;
-use lanradio_timetable::sounds::{self, Copies, DiskJob, FetchFailure, Peer, entry_for};
+use lanradio_timetable::sounds::{self, Copies, DiskJob, FetchFailure, Peer, Recording, entry_for};
 use lanradio_timetable::{Action, Sound, SoundId, Timetable};
 use lanradio_wire::at_port;
 use lanradio_wire::time::Instant;
@@ -78,6 +78,23 @@ impl Sounds {
         }
     }
 
+    /// What a bell with this sound rings: the built-in bell if the sound is missing.
+    pub(super) fn for_bell(&self, name: &str) -> Option<Packets> {
+        let is_loading = self.copies.has_room_for(name) && self.copies.is_reading();
+        let stand_in = || {
+            self.encoder
+                .built_in(BELL)
+                .filter(|_| !is_loading && !BuiltIn::exists(name))
+        };
+        self.get(name).or_else(stand_in)
+    }
+
+    /// Each of the timetable's sounds, with this node's copy if it has one.
+    pub(super) fn recordings(&self, table: &Timetable) -> Vec<(String, Option<Recording>)> {
+        let copy = |sound: &Sound| (sound.name.clone(), self.copies.by_id(sound.id).cloned());
+        table.sounds.iter().map(copy).collect()
+    }
+
     /// Starts to encode a built-in sound that no rule may name.
     pub(super) fn prepare(&mut self, name: &str) -> Result<(), ThreadError> {
         self.encoder.prepare(name)
@@ -109,7 +126,7 @@ impl Sounds {
             } else if !is_new && self.copies.is_lost(*id) {
                 conditions.push(Condition::new(
                     Code::CannotRing,
-                    format!("no running computer has the sound {name}"),
+                    format!("no running computer has the sound {name}, so a built-in one rings in its place"),
                     "switch on one that stores it, or upload the file again with lanradio schedule sound replace NAME FILE",
                 ));
             }
@@ -160,17 +177,17 @@ impl Sounds {
         .map_err(|refusal| RequestError::Invalid(refusal.to_string()))
     }
 
-    /// Keeps an upload that `table` has just listed.
-    pub(super) fn handle_upload(
+    /// Keeps an uploaded or restored sound that `table` has just listed.
+    pub(super) fn handle_recording(
         &mut self,
-        upload: &Encoded,
+        recording: &Recording,
         table: &Arc<Timetable>,
         site: &Site,
         now: Instant,
         outputs: &mut Outputs,
     ) {
         self.follow(table, site, now, outputs);
-        self.copies.handle_recording(&upload.recording, now);
+        self.copies.handle_recording(recording, now);
         self.handle_timeout(table, site, now, outputs);
     }
 
@@ -236,10 +253,11 @@ impl Sounds {
         }
     }
 
-    /// Encodes the built-in sounds that the rules name, including disabled rules, which can be tried out.
+    /// Encodes the built-in sounds that the rules name or may need, including disabled rules, which can be tried out.
     fn prepare_built_in(&mut self, table: &Timetable, outputs: &mut Outputs) {
         let of_rules = table.rules.iter().filter_map(|rule| match &rule.action {
-            Action::Announce(sound) => Some(&**sound),
+            Action::Announce(sound) if BuiltIn::exists(sound) => Some(&**sound),
+            Action::Announce(_) => Some(BELL),
             _ => None,
         });
         let of_alarm = table.alarm.iter().flat_map(|alarm| [&*alarm.sound, SIREN]);

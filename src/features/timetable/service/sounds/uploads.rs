@@ -38,15 +38,14 @@ struct Encoding {
 pub(in super::super) struct Encoded {
     pub(super) name: String,
     pub(super) replaces: bool,
-    pub(super) recording: Recording,
+    pub(in super::super) recording: Recording,
     reply: Reply<AddedSound>,
     deadline: Instant,
 }
 
 /// An upload that waits for another node to copy it.
 struct Listed {
-    sound: Sound,
-    reply: Reply<AddedSound>,
+    reply: Reply<()>,
     deadline: Instant,
 }
 
@@ -112,23 +111,28 @@ impl Uploads {
         now: Instant,
     ) {
         match entry {
-            Ok(sound) => self.listed.push(Listed {
-                sound,
-                reply: upload.reply,
-                deadline: now + OTHERS_WITHIN,
-            }),
+            Ok(sound) => {
+                let added = AddedSound {
+                    name: sound.name,
+                    duration_ms: ms_of(sound.frames.into()),
+                };
+                self.answer_when_safe(upload.reply.map(|()| added), now);
+            }
             Err(error) => upload.reply.refuse(error),
         }
+    }
+
+    /// Answers once this node's sounds would survive its loss.
+    pub(in super::super) fn answer_when_safe(&mut self, reply: Reply<()>, now: Instant) {
+        let deadline = now + OTHERS_WITHIN;
+        self.listed.push(Listed { reply, deadline });
     }
 
     /// Answers the listed uploads once they are safe, or have waited long enough.
     pub(in super::super) fn answer_safe(&mut self, sounds: &Sounds, site: &Site, now: Instant) {
         let is_due = |upload: &mut Listed| now >= upload.deadline || are_safe(sounds, site);
-        for Listed { sound, reply, .. } in self.listed.extract_if(.., is_due) {
-            reply.send(Ok(AddedSound {
-                name: sound.name,
-                duration_ms: ms_of(sound.frames.into()),
-            }));
+        for upload in self.listed.extract_if(.., is_due) {
+            upload.reply.send(Ok(()));
         }
     }
 

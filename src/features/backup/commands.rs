@@ -1,0 +1,106 @@
+//! The commands `site export` and `site import`.
+
+use std::fmt::Display;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::Path;
+
+use serde_json::{Map, Value};
+
+use super::file::{self, LATER_TABLES, MAX_BACKUP_BYTES};
+use super::routes::{EXPORT, IMPORT};
+use super::stored;
+use crate::base::error::AppError;
+use crate::features::site::commands::{warn_unless_applied, warn_unless_stored};
+use crate::features::site::routes::SITE;
+use crate::network::client::{ClientError, CommandClient};
+use lanradio_sys::terminal::sanitize;
+
+const OLDER_NODE: &str = "an older lanradio has answered, which leaves out the sounds, the titles of the playlists' songs and the web page's address; update it, and run this command again";
+
+/// Writes a backup to `path`, or returns it, and says what it leaves out. If no node is running, it comes from this computer's disk.
+///
+/// # Errors
+/// If there is no site to back up, or the file cannot be written.
+pub(crate) fn export(
+    client: &mut CommandClient<'_>,
+    path: Option<&Path>,
+) -> Result<String, AppError> {
+    let text = match client.ask_site(EXPORT, &()) {
+        Ok(response) => String::from_utf8_lossy(&response.into_bytes()).into_owned(),
+        Err(error @ ClientError::NoNode(_)) => {
+            let contents = stored::read(client.console).ok_or(error)?;
+            client
+                .note("no lanradio is running, so this is the copy that this computer has stored");
+            file::write(contents)
+        }
+        Err(error) => return Err(error.into()),
+    };
+    match file::parse(text.as_bytes()).map(|backup| backup.left_out) {
+        Ok(notes) if notes.is_empty() => client.console.warn(OLDER_NODE),
+        Ok(notes) => notes.values().for_each(|note| client.note(note)),
+        Err(error) => client.warn_of(&[format!(
+            "this computer could not restore the backup: {error}"
+        )]),
+    }
+    let Some(path) = path.filter(|path| path.as_os_str() != "-") else {
+        return Ok(text);
+    };
+    let cannot = |error| {
+        AppError::Files(format!(
+            "cannot write {}: {error}; choose another file",
+            path.display()
+        ))
+    };
+    fs::write(path, text)
+        .map(|()| String::new())
+        .map_err(cannot)
+}
+
+/// Restores a backup from `path`, or from standard input, and lists what is still missing.
+///
+/// # Errors
+/// If it is not a valid backup, or no node is running. Nothing has changed then.
+pub(crate) fn import(client: &mut CommandClient<'_>, path: Option<&Path>) -> Result<(), AppError> {
+    let path = path.filter(|path| path.as_os_str() != "-");
+    let name = path.map_or("standard input".into(), |path| path.display().to_string());
+    let failed =
+        |error: &dyn Display| AppError::Files(sanitize(&format!("cannot import {name}: {error}")));
+    let text = read(path).map_err(|error| failed(&error))?;
+    file::parse(text.as_bytes()).map_err(|error| failed(&error))?;
+    let mut tables: Map<String, Value> =
+        serde_json::from_str(&text).map_err(|error| failed(&error))?;
+    drop(text);
+    if LATER_TABLES.iter().any(|table| tables.contains_key(*table)) && is_node_older(client)? {
+        tables.retain(|table, _| !LATER_TABLES.contains(&table.as_str()));
+        client.console.warn(OLDER_NODE);
+    }
+    let restored = client.call(IMPORT, &tables.into())?;
+    client.note(&format!("restored the backup from {name}"));
+    client.warn_of(&restored.missing);
+    warn_unless_applied(restored.done, client.console);
+    warn_unless_stored(restored.done.is_stored(), client.console);
+    Ok(())
+}
+
+/// Reads the text of a backup. PowerShell's `>` writes UTF-16, at twice the size, and Notepad may add a byte order mark.
+fn read(path: Option<&Path>) -> io::Result<String> {
+    let limit = 2 * MAX_BACKUP_BYTES as u64;
+    let mut bytes = Vec::new();
+    match path {
+        Some(path) => File::open(path)?.take(limit).read_to_end(&mut bytes)?,
+        None => io::stdin().take(limit).read_to_end(&mut bytes)?,
+    };
+    if encoding_rs::Encoding::for_bom(&bytes).is_none() {
+        return String::from_utf8(bytes).map_err(|_| {
+            io::Error::other("this is not a backup of a site, or was not saved as UTF-8")
+        });
+    }
+    Ok(encoding_rs::UTF_8.decode(&bytes).0.into_owned())
+}
+
+/// Whether the node that answers refuses the [`LATER_TABLES`]. They came with the site's `former_ids`.
+fn is_node_older(client: &mut CommandClient<'_>) -> Result<bool, AppError> {
+    let site: Value = client.call(SITE.responding(), &())?;
+    Ok(site.get("former_ids").is_none())
+}
