@@ -5,8 +5,8 @@
 import { fetchOnce, Refusal } from './node.js';
 import { notify } from './store.js';
 
-/** Long enough for a minute of uncompressed sound over a poor connection. */
-const TRANSFER_MS = 300000;
+/** Long enough for the largest backup, 64 MiB, at 1 Mbit/s. */
+const TRANSFER_MS = 600000;
 
 /**
  * Resolves to the node's response, or throws an error that can be shown.
@@ -23,16 +23,21 @@ export async function upload(request) {
 
 /**
  * Saves a response as a file. A link would not do, because a signature is good for one request only.
+ * Resolves to the file, or shows the error and resolves to null.
  * @param {ApiRequest<GetRoute>} request
  * @param {string} name
  */
 export async function download(request, name) {
+  notify(`Downloading ${name}…`);
   try {
-    const href = URL.createObjectURL(await (await fetchOnce(request)).blob());
+    const file = await (await fetchOnce(request, { timeoutMs: TRANSFER_MS })).blob();
+    const href = URL.createObjectURL(file);
     Object.assign(document.createElement('a'), { href, download: name }).click();
     setTimeout(URL.revokeObjectURL, TRANSFER_MS, href);
     notify(`Downloaded ${name}`);
+    return file;
   } catch (error) {
     notify(error instanceof Refusal ? error.message : 'The connection was lost. Try again.');
+    return null;
   }
 }

@@ -44,8 +44,6 @@ async function edit(request, message, undo) {
 
 export const rescan = () => edit(post('library/rescan'), 'Checking the folders for changes');
 
-export const forgetFolders = () => edit(post('library/rescan', { forget: true }), 'Removed the unavailable folders from the library');
-
 /** @param {string} name */
 export const createPlaylist = name => edit(post('playlists/save', { name, songs: [] }), `Created “${name}”`);
 

@@ -16,6 +16,9 @@ import { withNote } from './text.js';
  */
 /** @typedef {{ percent?: number, muted?: boolean }} Level */
 
+/** @param {Room} room */
+export const offlineSpeakers = room => room.speakers.filter(speaker => speaker.resident && !speaker.online);
+
 /**
  * Returns a function that gives a room these fields, for `command`.
  * @param {Room} room

@@ -1,52 +1,43 @@
 // The site's problems: the banner that every tab shows, the full list, and the notes beside rooms and stations.
 
-/** @import { Problem, Source } from '../model/types.js' */
+/** @import { Problem, Room } from '../model/types.js' */
 
-import { forgetFolders } from '../model/library.js';
 import { dismissListener, isLostListener } from '../model/problems.js';
-import { get } from '../model/requests.js';
+import { offlineSpeakers } from '../model/rooms.js';
+import { go } from '../model/route.js';
 import { isStaff, state } from '../model/store.js';
-import { count, dotted } from '../model/text.js';
+import { count } from '../model/text.js';
 import { html } from '../vendor.js';
 import { askToClear } from './alarm.js';
 import { icon } from './icons.js';
-import { useJson } from './loading.js';
-import { button, words } from './parts.js';
-import { item, openSheet } from './sheet.js';
+import { button } from './parts.js';
+import { askToForget, askToRemove, removalLabel } from './removal.js';
+import { openSheet } from './sheet.js';
 
 /** The banner has room for this many problems. */
 const MOST_SHOWN = 3;
 
-/** The node forgets all folders that are away at once, so this lists them. One that only hangs is not among them. */
-function AwayFolders() {
-  const { value, error } = useJson(get('library'), state.site.library.revision);
-  if (!value) return html`<p class="inset">${error || 'Loading…'}</p>`;
-  /** @type {Source[]} */
-  const away = value.sources.filter((/** @type {Source} */ source) => !source.available);
-  if (!away.length) return html`<p class="inset">No folder is away. One that does not respond cannot be removed here.</p>`;
-  return [
-    html`<ul id="away" class="stack inset">
-      ${away.map(({ folder, computer, songs }) => html`<li>${words(folder || 'Files', dotted(computer, count(songs, 'song')))}</li>`)}
-    </ul>`,
-    item('remove', away.length > 1 ? 'Remove all of them' : 'Remove it', forgetFolders),
-  ];
+/**
+ * The button for a resident that is offline. A problem does not name its speaker, so the user chooses among several in the settings.
+ * @param {Room} room
+ */
+function removalButton(room) {
+  const [speaker, ...others] = offlineSpeakers(room);
+  if (others.length) return button(null, 'Open its settings', () => go('settings', 'rooms', room.id));
+  return speaker && button(null, removalLabel(room), () => askToRemove(room, speaker), { 'aria-haspopup': 'dialog' });
 }
-
-const askToForget = () =>
-  openSheet(
-    'Remove from the library?',
-    'No file is deleted, and a folder that comes back is listed again.',
-    () => html`<${AwayFolders} />`,
-  );
 
 /**
  * The button of a problem that would otherwise last until somebody uses a terminal.
  * @param {Problem} problem
  */
 function action(problem) {
-  const { code, room } = problem;
+  const { code, room, computer } = problem;
   if (code === 'alarm_held') return button(null, 'End the alarm', askToClear);
-  if (code === 'folder_unavailable') return button(null, 'Remove from the library', askToForget, { 'aria-haspopup': 'dialog' });
+  if (code === 'folder_unavailable')
+    return button(null, 'Remove from the library', () => askToForget(computer ?? undefined), { 'aria-haspopup': 'dialog' });
+  const listed = state.site.rooms.find(({ name }) => name === room);
+  if (code === 'room_offline' && listed) return removalButton(listed);
   return room && isLostListener(problem) && button(null, 'Dismiss', () => dismissListener(room), { 'aria-label': `Dismiss ${room}` });
 }
 

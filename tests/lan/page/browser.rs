@@ -176,7 +176,7 @@ impl Browser {
     /// The driver clicks at a position, and the page may move or reuse a row in the meantime. A guard therefore looks the element up
     /// again when the click arrives, and keeps a click on anything else from the page.
     #[track_caller]
-    fn click_on(&self, expression: &str) {
+    pub(crate) fn click_on(&self, expression: &str) {
         let guard = format!(
             "{SELECTORS};
             removeEventListener('click', window.clickGuard, true);
@@ -260,6 +260,24 @@ impl Browser {
         self.tap(title);
         self.set("dialog [name=value]", value);
         self.save();
+    }
+
+    /// Taps the control with this label, and waits for the JSON file that it downloads into a new folder in `dir`.
+    #[track_caller]
+    pub(crate) fn download(&self, dir: &Path, label: &str) -> PathBuf {
+        let folder = dir.join("downloads");
+        fs::create_dir(&folder).unwrap();
+        let behavior = json!({ "behavior": "allow", "downloadPath": folder });
+        self.devtools("Browser.setDownloadBehavior", &behavior);
+        self.tap(label);
+        self.retry(|| {
+            fs::read_dir(&folder)
+                .unwrap()
+                .map(|entry| entry.unwrap().path())
+                .filter(|file| file.extension().is_some_and(|ending| ending == "json"))
+                .find(|file| fs::metadata(file).is_ok_and(|metadata| metadata.len() > 0))
+                .ok_or_else(|| "no file was downloaded".to_owned())
+        })
     }
 
     /// Loads the page again, and waits until the old one is gone.

@@ -12,6 +12,7 @@ mod key;
 mod library;
 mod long_queue;
 mod problems;
+mod recovery;
 mod settings;
 mod site;
 mod timetable;

@@ -60,26 +60,16 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     let expected = json!(["<i>Bar", "mono", -6, -20.0]);
     assert_eq!(settings(), expected);
 
-    let folder = studio.path("downloads");
-    fs::create_dir(&folder).unwrap();
-    let downloads = json!({ "behavior": "allow", "downloadPath": folder });
-    phone.devtools("Browser.setDownloadBehavior", &downloads);
     phone.tap("Back");
-    phone.tap("Download a backup");
-    let backup = || {
-        let mut files = fs::read_dir(&folder)
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        files.find(|file| file.extension().is_some_and(|ending| ending == "json"))
-    };
-    wait_until("the backup has arrived", || backup().is_some());
+    let backup = phone.download(&studio.dir, "Download a backup");
+    phone.tap("Dismiss");
     studio.run("rooms channel <i>Bar right").exits(0);
     phone.tap("Restore a backup");
     fs::write(studio.path("notes.json"), "no backup").unwrap();
     phone.enter("[name=file]", studio.path("notes.json").to_str().unwrap());
     phone.tap("Restore");
     phone.wait("$('dialog [role=alert]')");
-    phone.enter("[name=file]", backup().unwrap().to_str().unwrap());
+    phone.enter("[name=file]", backup.to_str().unwrap());
     phone.save();
     assert_eq!(settings(), expected);
 

@@ -125,6 +125,7 @@ fn vanished_laptop_and_its_folder_are_cleared_from_the_phone() {
         phone.tap(label);
     }
     phone.shows("#away small", &["lap&top · 1 song"]);
+    phone.shows("#lost b", &["song"]);
     phone.tap("Remove it");
     phone.wait("!$('#problems')");
 }

@@ -2,14 +2,15 @@
 //
 // The commands of forms throw, so that the form can show the error beside what was typed. The others show it as a message.
 
-/** @import { ApiRequest, BodyOf, CommandRoute } from '../request-types.js' */
+/** @import { ApiRequest, BodyOf, CommandRoute, ResponseOf } from '../request-types.js' */
 /** @import { Room, Site, Song, Speaker } from '../types.js' */
 
 import { command } from '../commands.js';
 import { download, upload } from '../files.js';
 import { call } from '../node.js';
 import { get, post, postFile, withId } from '../requests.js';
-import { notify } from '../store.js';
+import { offlineSpeakers } from '../rooms.js';
+import { notify, state } from '../store.js';
 import { titleOf } from '../text.js';
 
 /**
@@ -70,6 +71,15 @@ const wholeRoom = room => (room.speakers.length > 1 ? room.name : room.id);
  * @param {string} name
  */
 export const renameRoom = (room, name) => submit(post('site/rename', { room: wholeRoom(room), name }), `Renamed to ${name}`);
+
+/**
+ * The names under which a room's speaker would take the place of an offline one. This mirrors the node's rule for `site/rename`.
+ * @param {Room} room
+ */
+export function replaceableBy({ id, speakers }) {
+  if (speakers.length > 1 || !speakers[0].resident || !speakers[0].online) return [];
+  return state.site.rooms.filter(other => other.id !== id && offlineSpeakers(other).length === 1).map(({ name }) => name);
+}
 
 /**
  * Takes a speaker out of its room, by naming it after its computer again.
@@ -136,26 +146,26 @@ export async function testSound({ id }) {
     notify('Sent a chime. If you did not hear it, choose another device or turn the room up.');
 }
 
-/**
- * @param {Speaker} speaker
- * @param {string} name
- */
-export async function removeSpeaker({ id }, name) {
-  const isDone = Boolean(await command(post('site/remove', { room: id })));
-  if (isDone) notify(`Removed ${name}`);
-  return isDone;
-}
-
 /** @param {Song} song */
 export async function deleteUpload(song) {
   if (await command(post('library/uploads/remove', { song: song.id }))) notify(`Deleted “${titleOf(song)}”`);
 }
 
-export const backUp = () => download(get('site/export'), `lanradio-${new Date().toISOString().slice(0, 10)}.json`);
+/** Downloads a backup. Resolves to its notes on what it leaves out; that of an older node has none. */
+export async function backUp() {
+  const file = await download(get('site/export'), `lanradio-${new Date().toISOString().slice(0, 10)}.json`);
+  if (!file) return [];
+  /** @type {ResponseOf<'site/export'>} */
+  const backup = JSON.parse(await file.text());
+  return Object.values(backup.left_out ?? {}).map(({ note }) => String(note));
+}
 
-/** @param {File} file */
+/**
+ * Resolves to the node's notes on what is still missing; an older node has none.
+ * @param {File} file
+ */
 export async function restore(file) {
-  await upload(postFile('site/import', file));
+  const { missing = [] } = await upload(postFile('site/import', file));
   notify('Restored the backup');
-  return true;
+  return missing;
 }

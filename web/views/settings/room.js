@@ -6,16 +6,17 @@
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { get } from '../../model/requests.js';
-import { replace } from '../../model/route.js';
-import { removeSpeaker, renameRoom, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
+import { offlineSpeakers } from '../../model/rooms.js';
+import { renameRoom, replaceableBy, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
-import { dotted } from '../../model/text.js';
-import { html } from '../../vendor.js';
-import { select } from '../fields.js';
+import { dotted, isSameName } from '../../model/text.js';
+import { html, useState } from '../../vendor.js';
+import { input, select } from '../fields.js';
 import { useJson } from '../loading.js';
 import { button, empty, iconButton } from '../parts.js';
 import { problemNotes } from '../problems.js';
-import { item, openSheet } from '../sheet.js';
+import { askToRemove, removalLabel } from '../removal.js';
+import { Form, openSheet } from '../sheet.js';
 import { ask, group, setting } from './rows.js';
 
 /** @type {[BodyOf<'site/channel'>['channel'], string][]} */
@@ -94,13 +95,8 @@ function Device({ speaker }) {
  * @param {Speaker} speaker
  */
 function removal(room, speaker) {
-  const isPair = room.speakers.length > 1;
-  const [title, name] = isPair ? ['Remove this loudspeaker', `a loudspeaker of ${room.name}`] : ['Remove this room', room.name];
-  if (speaker.online) return setting(title, 'To remove it, first switch its computer off.');
-  const remove = async () => (await removeSpeaker(speaker, name)) && replace('settings');
-  return setting(title, '', () =>
-    openSheet(`Remove ${name}?`, 'It comes back if its computer is switched on again.', () => item('remove', 'Remove it', remove)),
-  );
+  if (speaker.online) return setting(removalLabel(room), 'To remove it, first switch its computer off.');
+  return setting(removalLabel(room), 'With the music folders of its computer', () => askToRemove(room, speaker));
 }
 
 /**
@@ -139,20 +135,44 @@ function speakerGroup(room, speaker, index) {
   ]);
 }
 
+/** @param {{ room: Room }} props */
+function NameForm({ room }) {
+  const [text, setText] = useState(room.name);
+  const offered = replaceableBy(room);
+  const replaced = offered.find(name => isSameName(name, text.trim()));
+  const chips = offered.map(name => button(null, name, () => setText(name), { key: name, 'aria-pressed': name === replaced }));
+  const help = replaced
+    ? html`<p class="note words">
+        This computer replaces the offline one of “${replaced}”, which leaves the list. It takes over the volume, delay, channel, tone,
+        station and Home Assistant player, but not the sound device.
+      </p>`
+    : html`<small>Two running computers with the same name form one room, such as a stereo pair.</small>`;
+  return html`<${Form} verb=${replaced ? 'Replace' : 'Save'} submit=${() => renameRoom(room, replaced ?? text.trim())}>
+    ${input('Name of the room', text, setText, { name: 'value', autofocus: true, required: true, pattern: '.*\\S.*' })}
+    ${chips.length > 0 && html`<fieldset><legend>Or replace an offline room</legend><div class="chips">${chips}</div></fieldset>`}
+    <div role="status">${help}</div>
+  <//>`;
+}
+
+/** @param {Room} room */
+function replacementNote(room) {
+  const offline = offlineSpeakers(room).length;
+  if (!offline) return null;
+  const text =
+    offline > 1
+      ? 'To replace the offline computers and keep their settings, first make each a room of its own. Then give the new ones those names.'
+      : `To replace the offline computer and keep its settings, set up a new one and name it “${room.name}”.`;
+  return html`<p id="replacing" class="note words">${text}</p>`;
+}
+
 export function RoomSettings() {
   const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === state.route[2]));
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
-  const askName = () =>
-    ask('Name', {
-      label: 'Name of the room',
-      value: room.name,
-      field: { required: true, pattern: '.*\\S.*' },
-      help: 'Two computers with the same name form one room, such as a stereo pair.',
-      save: name => renameRoom(room, name),
-    });
+  const askName = () => openSheet('Name', '', () => html`<${NameForm} room=${room} />`);
   const isNameFixed = room.speakers.some(speaker => speaker.outdated || speaker.fixed.includes('name'));
   return html`<header class="title"><h1>${room.name}</h1></header>
     ${problemNotes(problemsOfRoom(room))}
+    ${replacementNote(room)}
     ${group('Room', isNameFixed ? setting('Name', fixedAt(room.name)) : setting('Name', room.name, askName))}
     ${!room.speakers.some(speaker => speaker.outdated) && toneGroup(room)}
     ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}`;

@@ -6,13 +6,13 @@ import { namedOrigin, numericOrigin } from '../../model/address.js';
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { linkTo } from '../../model/route.js';
-import { backUp, restore, setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
+import { setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
 import { EMPTY_SITE, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
-import { html, useState } from '../../vendor.js';
-import { fileField } from '../fields.js';
+import { html } from '../../vendor.js';
 import { pageLink } from '../share.js';
-import { Form, item, openSheet } from '../sheet.js';
+import { item, openSheet } from '../sheet.js';
+import { backupGroup } from './backup.js';
 import { GuestCard } from './card.js';
 import { Music } from './music.js';
 import { RoomSettings } from './room.js';
@@ -98,22 +98,6 @@ function addresses() {
   ]);
 }
 
-function RestoreForm() {
-  const [file, setFile] = useState(/** @type {File | null} */ (null));
-  return html`<${Form} verb="Restore" submit=${() => file && restore(file)}>
-    ${fileField('Backup file', '.json,application/json', setFile)}
-    <small>
-      The settings in the backup replace the current ones. Rooms, playlists, radios and rules that it does not have stay as they are.
-    </small>
-  <//>`;
-}
-
-const backup = () =>
-  group('Backup', [
-    setting('Download a backup', 'Settings, rooms, playlists, radios and the timetable, but no songs or sounds', backUp),
-    setting('Restore a backup', '', () => openSheet('Restore a backup', '', () => html`<${RestoreForm} />`)),
-  ]);
-
 function Overview() {
   const site = expected('site');
   return html`<header class="title"><h1>Settings</h1></header>
@@ -122,7 +106,7 @@ function Overview() {
     ${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}
     ${network(site)}
     ${addresses()}
-    ${backup()}`;
+    ${backupGroup()}`;
 }
 
 export function Tab() {

@@ -1,0 +1,63 @@
+// Removal of a dead computer's speaker, and of music folders that are away.
+//
+// The page must never remove more folders than it has shown. A node of release 0.1.3 ignores `computer` and removes all that are away,
+// and the page can fail over to such a node at any time.
+
+/** @import { Source, Speaker } from './types.js' */
+
+import { call, fetchOnce, nodeOrigin, Refusal } from './node.js';
+import { get, post, withId } from './requests.js';
+
+/**
+ * What the library would lose.
+ * @typedef {object} Loss
+ * @property {Source[]} sources
+ * @property {number | null} songs How many songs no other folder has. Null from an older node, whose `sources` are those of all computers.
+ */
+
+/**
+ * @param {string | undefined} computer Undefined for all computers.
+ * @returns {Promise<Loss>}
+ */
+export async function readLoss(computer) {
+  try {
+    const { sources, total } = await call(get('library/away', { computer, limit: 1 }));
+    return { sources, songs: total };
+  } catch (error) {
+    if (!(error instanceof Refusal && error.status === 404)) throw error;
+    const { sources } = await call(get('library'));
+    return { sources: sources.filter(source => !source.available), songs: null };
+  }
+}
+
+/** @param {Loss} loss */
+const summaryOf = ({ sources, songs }) => JSON.stringify([songs, sources.map(({ computer, folder }) => [computer, folder]).sort()]);
+
+/**
+ * Removes the folders of `shown`. Throws an error that can be shown if the node would now remove anything else.
+ * @param {string | undefined} computer
+ * @param {Loss} shown
+ */
+export async function forgetFolders(computer, shown) {
+  const origin = nodeOrigin();
+  const loss = await readLoss(computer);
+  if (origin !== nodeOrigin() || summaryOf(loss) !== summaryOf(shown)) throw new Error('The list has changed. Check it, and try again.');
+  if (!loss.sources.length) return;
+  try {
+    // `call` could repeat this at another node.
+    await fetchOnce(post('library/rescan', { forget: true, computer }));
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Error('The connection was lost. Try again.');
+  }
+}
+
+/**
+ * Removes an offline speaker with the folders of its computer. An older node cannot single those out, so there they stay.
+ * @param {Speaker} speaker
+ * @param {string} computer
+ * @param {Loss} shown
+ */
+export async function removeComputer({ id }, computer, shown) {
+  if (shown.songs !== null) await forgetFolders(computer, shown);
+  await call(withId(post('site/remove', { room: id })));
+}
