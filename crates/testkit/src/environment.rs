@@ -32,6 +32,27 @@ pub fn cache_folder() -> PathBuf {
     folder
 }
 
+/// The parent of the tests' folders. It is on a disk, because a resident whose state is in memory reports a problem, and `/tmp` is a
+/// tmpfs on many systems.
+pub(crate) fn scratch_folder() -> PathBuf {
+    [std::env::temp_dir(), "/var/tmp".into()]
+        .into_iter()
+        .find(|folder| is_on_disk(folder))
+        .expect("the tests need a temporary folder that is not in memory: set TMPDIR to one")
+}
+
+#[cfg(target_os = "linux")]
+fn is_on_disk(folder: &Path) -> bool {
+    use nix::sys::statfs::{TMPFS_MAGIC, statfs};
+    // A ramfs has no blocks.
+    statfs(folder).is_ok_and(|found| found.filesystem_type() != TMPFS_MAGIC && found.blocks() > 0)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn is_on_disk(folder: &Path) -> bool {
+    folder.is_dir()
+}
+
 /// `target/debug` or its equivalent. Test executables are in its subfolder `deps`.
 fn profile_folder() -> PathBuf {
     let executable = std::env::current_exe().unwrap();

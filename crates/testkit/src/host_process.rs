@@ -17,13 +17,14 @@ const GROUP_IN_IGMP6: &str = "ff1500000000000000000000cc520001";
 /// Every host looks as if it had been suspended for this many seconds: its boot clock is that far ahead of its monotonic clock.
 pub const SUSPENDED_S: u32 = 5_000;
 
-/// A command that will run on `host`, in its network and with its clocks.
+/// A command that will run on `host`, in its network and with its clocks and machine id.
 pub fn on(host: &Host, program: &str) -> Command {
     let offset = host.clock_offset_s;
     let (monotonic, boot) = (offset.to_string(), (offset + SUSPENDED_S).to_string());
     let mut command = inside(&host.namespace, "unshare");
     command.args(["-T", "--monotonic", &monotonic, "--boottime", &boot]);
-    command.args(["--", program]);
+    host.machine_id.apply(&mut command);
+    command.arg(program);
     isolate(&mut command, &host.settings, "lan0");
     command
 }

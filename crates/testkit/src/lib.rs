@@ -45,6 +45,8 @@ mod fake_clock;
 #[cfg(target_os = "linux")]
 mod host_process;
 #[cfg(target_os = "linux")]
+mod machine_id;
+#[cfg(target_os = "linux")]
 mod net;
 mod process;
 mod studio;

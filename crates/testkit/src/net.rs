@@ -11,7 +11,8 @@ use std::sync::Once;
 
 use nix::sched::{CloneFlags, setns};
 
-use crate::environment::{remove_folder, require, require_root, run};
+use crate::environment::{remove_folder, require, require_root, run, scratch_folder};
+use crate::machine_id::{MachineId, release_mounts, share_mounts};
 use crate::process::Process;
 use crate::seed;
 use crate::wait::wait_until;
@@ -24,7 +25,7 @@ pub fn is_always_locked() -> bool {
     std::env::var_os("LANRADIO_LOCKED").is_some()
 }
 
-/// One host: a namespace with the interface `lan0`.
+/// One host: a namespace with the interface `lan0`, and a machine id of its own.
 #[derive(Debug, Clone)]
 pub struct Host {
     /// The name of its network namespace.
@@ -39,6 +40,7 @@ pub struct Host {
     pub settings: PathBuf,
     /// How far its monotonic clock is ahead of the machine's, in seconds.
     pub clock_offset_s: u32,
+    pub(crate) machine_id: MachineId,
 }
 
 /// A switch and its hosts. Dropping it removes them.
@@ -46,7 +48,7 @@ pub struct Host {
 pub struct Lan {
     /// The hosts, in the order asked for.
     pub hosts: Vec<Host>,
-    /// A folder for this test's files.
+    /// A folder for this test's files. Running processes see new mounts only in here.
     pub dir: PathBuf,
     /// The namespace of the bridge `sw`.
     pub switch: String,
@@ -57,14 +59,14 @@ impl Lan {
     #[track_caller]
     pub fn new(count: usize) -> Lan {
         require_root("network and time namespaces");
-        for program in ["ip", "nft", "nsenter", "unshare"] {
+        for program in ["ip", "mount", "nft", "nsenter", "unshare"] {
             require(program);
         }
         static CLEAN_UP: Once = Once::new();
         CLEAN_UP.call_once(remove_leftovers);
 
         let name = format!("lr-{}-{:08x}", std::process::id(), seed::fresh() as u32);
-        let dir = std::env::temp_dir().join(&name);
+        let dir = scratch_folder().join(&name);
         fs::create_dir_all(&dir).unwrap();
         let mut lan = Lan {
             hosts: Vec::new(),
@@ -75,6 +77,7 @@ impl Lan {
             lan.lock();
         }
         lan.make_switch();
+        share_mounts(&lan.dir);
         for index in 0..count {
             lan.plug_in(&name, index);
         }
@@ -121,6 +124,7 @@ impl Lan {
             settings: self.dir.clone(),
             ip: Ipv4Addr::new(10, 77, 0, last_byte),
             clock_offset_s: CLOCK_OFFSETS_S[index % CLOCK_OFFSETS_S.len()],
+            machine_id: MachineId::create(self.dir.join(format!(".machines/{index}"))),
         };
         // Registered first, so that it is removed even if a step below fails.
         self.hosts.push(host.clone());
@@ -181,11 +185,17 @@ impl Drop for Lan {
         {
             remove_namespace(space);
         }
+        release_mounts(&self.dir);
         remove_folder(&self.dir);
     }
 }
 
 impl Host {
+    /// Gives the host the machine id of `original`, as a copy of its SD card would.
+    pub fn copy_machine_id(&self, original: &Host) {
+        self.machine_id.copy_from(&original.machine_id);
+    }
+
     /// Gives the host its interface `lan0`, with a cable to the switch.
     pub fn plug_in(&self) {
         let (space, switch) = (self.namespace.as_str(), self.switch.as_str());
@@ -437,7 +447,9 @@ fn remove_leftovers() {
             && !Path::new("/proc").join(owner).exists()
         {
             remove_namespace(&name);
-            remove_folder(&std::env::temp_dir().join(format!("lr-{owner}-{token}")));
+            let folder = scratch_folder().join(format!("lr-{owner}-{token}"));
+            release_mounts(&folder);
+            remove_folder(&folder);
         }
     }
 }

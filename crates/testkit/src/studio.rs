@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::path::PathBuf;
 use std::process::{ChildStdin, Command, Stdio};
 
-use crate::environment::{binary, isolate, remove_folder, require, run};
+use crate::environment::{binary, isolate, remove_folder, require, run, scratch_folder};
 use crate::process::{Finished, Process};
 use crate::seed;
 use crate::sound::{read_wav, tone, wav};
@@ -42,7 +42,7 @@ impl Studio {
             100 + (bits >> 16) as u8 % 50 * 3 + (slot / 200) as u8,
             1 + (slot % 200) as u8,
         );
-        let dir = std::env::temp_dir().join(format!("lanradio-cli-{bits:016x}"));
+        let dir = scratch_folder().join(format!("lanradio-cli-{bits:016x}"));
         fs::create_dir(&dir).unwrap();
         Studio {
             ip,

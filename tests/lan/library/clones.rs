@@ -37,6 +37,7 @@ fn wait_both(lan: &Lan, host: usize) -> Vec<Value> {
 #[test]
 fn clones_with_different_music_at_one_path_both_show_it_and_keep_their_ids() {
     let lan = Lan::new(2);
+    lan.hosts[1].copy_machine_id(&lan.hosts[0]);
     lan.wait_links();
     fs::create_dir(lan.path("music")).unwrap();
     for (name, title) in [("bar", b"Jazz"), ("hall", b"Soul")] {

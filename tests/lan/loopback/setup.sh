@@ -6,7 +6,11 @@ trap 'echo "FAILED: $BASH_COMMAND" >&2' ERR
 [ $$ = 1 ] # It must not run outside its namespaces.
 
 exec 3<"$1"
-for folder in /run /home /root /srv /var/lib; do mount -t tmpfs -o mode=755 empty $folder; done
+# The services store their state in these two, and would report a tmpfs as a problem.
+mkdir -m 755 home lib
+mount --no-canonicalize --bind home /home
+mount --no-canonicalize --bind lib /var/lib
+for folder in /run /root /srv; do mount -t tmpfs -o mode=755 empty $folder; done
 mkdir /run/bin /run/upper /run/work /var/lib/lanradio
 cat <&3 >/run/bin/lanradio
 mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work etc /etc

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use testkit::capture::Capture;
 use testkit::wifi::{AccessPoint, DTIM_3};
-use testkit::{Lan, on, wait_until};
+use testkit::{Lan, Process, on, run, wait_until};
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 
@@ -24,6 +24,37 @@ fn send_numbers_to(port: u16, from: &UdpSocket, count: u32) {
         from.send_to(&number.to_be_bytes(), (GROUP, port)).unwrap();
         std::thread::sleep(Duration::from_micros(200));
     }
+}
+
+#[test]
+fn each_host_has_its_own_machine_id_unless_it_is_a_clone() {
+    let own = || std::fs::read("/etc/machine-id").unwrap_or_default();
+    let before = own();
+    let lan = Lan::new(3);
+    lan.hosts[2].copy_machine_id(&lan.hosts[0]);
+    let [first, second, clone, first_again] =
+        [0, 1, 2, 0].map(|host| run(on(&lan.hosts[host], "cat").arg("/etc/machine-id")).stdout);
+    assert_eq!(first.len(), 33);
+    assert!(first != second && first != before && second != before);
+    assert!(first == clone && first == first_again);
+    assert_eq!(own(), before);
+}
+
+#[test]
+fn process_on_a_host_keeps_its_id_and_sees_later_mounts() {
+    let lan = Lan::new(1);
+    let stick = lan.dir.join("stick");
+    std::fs::create_dir(&stick).unwrap();
+    let mut command = on(&lan.hosts[0], "sh");
+    let script = r#"echo "[$$]" >&2; until [ -e "$0/song" ]; do sleep 0.05; done"#;
+    command.args(["-c", script]).arg(&stick);
+    let process = Process::spawn_piped(command);
+    process.wait_stderr(&format!("[{}]", process.pid()));
+    run(Command::new("mount")
+        .args(["-t", "tmpfs", "stick"])
+        .arg(&stick));
+    std::fs::write(stick.join("song"), "").unwrap();
+    process.wait_for_code(0);
 }
 
 #[test]

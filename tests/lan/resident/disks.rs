@@ -1,12 +1,14 @@
-//! Disks that are full, read-only, hanging or corrupt.
+//! Disks that are full, read-only, hanging, corrupt or only in memory.
 
 use std::fs;
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command;
 
 use nix::mount::{MntFlags, umount2};
 use nix::sys::signal::Signal;
-use testkit::{Process, run};
+use serde_json::Value;
+use testkit::{Process, run, wait_until};
 
 use super::building::{Building, Room, SENDER, cut_power};
 
@@ -18,30 +20,48 @@ pub(crate) struct Card(PathBuf);
 impl Card {
     /// An ext4 file system of 256 MiB on a loop device.
     pub(super) fn ext4(building: &Building, host: usize) -> Card {
-        let image = building.disk(host).with_extension("img");
-        fs::File::create(&image)
-            .unwrap()
-            .set_len(256 << 20)
-            .unwrap();
+        Card::format(building.disk(host), 256 << 20, "loop,noatime")
+    }
+
+    /// A small file system without any free space.
+    pub(crate) fn full(path: PathBuf) -> Card {
+        const BYTES: usize = 1 << 20;
+        // Delayed allocation reserves blocks that it may free later.
+        let card = Card::format(path, BYTES as u64, "loop,nodelalloc");
+        // A folder takes a block too. The resident's own is from before the card filled up.
+        fs::create_dir_all(card.0.join("resident/1")).unwrap();
+        let mut filler = fs::File::create(card.0.join("filler")).unwrap();
+        let is_full = (0..BYTES / 4_096).any(|_| filler.write_all(&[1; 4_096]).is_err());
+        assert!(is_full);
+        card
+    }
+
+    /// An overlay that keeps its changes on the card `upper`.
+    fn overlay(path: PathBuf, upper: &Card) -> Card {
+        let layers = [
+            ("lowerdir", path.with_extension("lower")),
+            ("upperdir", upper.0.join("upper")),
+            ("workdir", upper.0.join("work")),
+        ];
+        let options = layers.map(|(option, folder)| {
+            fs::create_dir(&folder).unwrap();
+            format!("{option}={}", folder.display())
+        });
+        Card::mount(
+            path,
+            &["-t", "overlay", "-o", &options.join(","), "overlay"],
+        )
+    }
+
+    fn format(path: PathBuf, bytes: u64, mount_options: &str) -> Card {
+        let image = path.with_extension("img");
+        fs::File::create(&image).unwrap().set_len(bytes).unwrap();
         // Otherwise the kernel would continue formatting it in the background.
         let options = "-qF -b 4096 -E lazy_itable_init=0,lazy_journal_init=0";
         run(Command::new("mkfs.ext4")
             .args(options.split(' '))
             .arg(&image));
-        let arguments = ["-o", "loop,noatime", image.to_str().unwrap()];
-        Card::mount(building.disk(host), &arguments)
-    }
-
-    /// A small file system without any free space.
-    pub(crate) fn full(path: PathBuf) -> Card {
-        let card = Card::in_memory(path, "64k");
-        fs::write(card.0.join("filler"), [1; 1 << 20]).unwrap_err();
-        card
-    }
-
-    fn in_memory(path: PathBuf, size: &str) -> Card {
-        let size = format!("size={size}");
-        Card::mount(path, &["-t", "tmpfs", "-o", &size, "tmpfs"])
+        Card::mount(path, &["-o", mount_options, image.to_str().unwrap()])
     }
 
     fn mount(path: PathBuf, arguments: &[&str]) -> Card {
@@ -91,7 +111,7 @@ fn full_disks_get_one_warning_each_and_the_music_plays() {
 #[test]
 fn read_only_disk_resumes_what_it_holds() {
     let building = Building::new(1, 2, SONG_S);
-    let card = Card::in_memory(building.disk(1), "64m");
+    let card = Card::ext4(&building, 1);
     let room = building.boot(1);
     let sender = building.send(&["--loop"]);
     building.wait_stored(&[1], 2);
@@ -102,6 +122,44 @@ fn read_only_disk_resumes_what_it_holds() {
     let room = building.boot(1);
     assert_plays_on(&room, 12);
     assert_one_warning(&room, "Read-only");
+}
+
+#[test]
+fn overlay_is_a_problem_only_if_its_upper_layer_is_in_memory() {
+    let building = Building::new(2, 0, SONG_S);
+    let lan = &building.lan;
+    lan.wait_links();
+    let disk = Card::format(lan.dir.join("card"), 256 << 20, "loop");
+    let memory = Card::mount(lan.dir.join("memory"), &["-t", "tmpfs", "tmpfs"]);
+    let _overlays =
+        [(1, &disk), (2, &memory)].map(|(host, upper)| Card::overlay(building.disk(host), upper));
+    let _rooms = [(1, "lasting"), (2, "fleeting")].map(|(host, name)| {
+        let room = building.listen(host, &["--resident", "--name", name]);
+        room.wait_nth_event("stats", 2);
+        room
+    });
+    let list = |line, field: &str| -> Vec<Value> {
+        let report: Value = serde_json::from_slice(&lan.run(1, line).stdout).unwrap_or_default();
+        report[field].as_array().cloned().unwrap_or_default()
+    };
+
+    let mut problems = Vec::new();
+    wait_until("a problem", || {
+        problems = list("rooms --json", "problems");
+        !problems.is_empty()
+    });
+    assert_eq!(problems.len(), 1, "{problems:#?}");
+    assert_eq!(problems[0]["code"], "state_in_memory");
+    assert_eq!(problems[0]["computer"], "fleeting");
+
+    let mut findings = list("doctor --json --output null --duration 2s", "findings");
+    findings.retain(|finding| finding["check"] == "disk" && finding["level"] == "problem");
+    assert_eq!(findings.len(), 1, "{findings:#?}");
+    let finding = findings[0].to_string();
+    assert!(
+        finding.contains("fleeting") && finding.contains("memory"),
+        "{finding}"
+    );
 }
 
 #[test]

@@ -69,6 +69,7 @@ fn cloned_card_and_second_listener_get_ids_of_their_own() {
     let mut copy = Command::new("cp");
     copy.arg("-r").args([building.disk(0), building.disk(1)]);
     assert!(copy.status().unwrap().success());
+    building.lan.hosts[1].copy_machine_id(&building.lan.hosts[0]);
 
     let start = |round: &str| {
         [(1, "clone"), (0, "first"), (0, "second")]
