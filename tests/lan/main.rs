@@ -9,7 +9,7 @@
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `tests/cli` leaves out
 //! * `friends`: the passphrase, station names, discovery, the `doctor` command and missing listeners
-//! * `site`: rooms that move between stations, partitions and cloned cards
+//! * `site`: rooms that move between stations, partitions, cloned cards, backups and dead computers
 //! * `library`: music that is shared between computers, and saved radios
 //! * `clips`: announcements to chosen rooms
 //! * `timetable`: bells, scheduled music and the alarm, with wrong clocks and failing nodes

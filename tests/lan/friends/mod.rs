@@ -5,7 +5,7 @@ mod discovery;
 mod doctor;
 mod passphrase;
 mod searching;
-mod site_name;
+pub(crate) mod site_name;
 mod stations;
 mod watching;
 

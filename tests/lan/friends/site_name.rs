@@ -10,7 +10,7 @@ use testkit::{Host, Lan, wait_until, wait_until_within};
 use super::{listener, text};
 
 /// Asks for the address of `name` as a plain resolver does, and returns the first answer within two seconds.
-fn resolve(phone: &Host, name: &str) -> Option<Ipv4Addr> {
+pub(crate) fn resolve(phone: &Host, name: &str) -> Option<Ipv4Addr> {
     let mut query = vec![0, 77, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.') {
         query.push(label.len() as u8);

@@ -66,6 +66,16 @@ impl Building {
         self.lan.run(host, line).exits(0);
     }
 
+    /// Runs a line of shell in the test's folder. Its `lanradio` sees the host's state directory.
+    pub(super) fn shell(&self, host: usize, line: &str) -> Finished {
+        let mut command = on(&self.lan.hosts[host], "sh");
+        let script = format!(r#"lanradio() {{ "$0" "$@"; }}; {line}"#);
+        command.args(["-ec", &script, binary()]);
+        command.env("XDG_STATE_HOME", self.disk(host));
+        command.current_dir(&self.lan.dir);
+        Process::spawn_piped(command).finish()
+    }
+
     /// Runs `PROGRAM LINE` in the test's folder. A `_` in the line stands for a blank within a word.
     fn run_program(&self, program: &str, host: usize, line: &str) -> Finished {
         let mut command = on(&self.lan.hosts[host], program);

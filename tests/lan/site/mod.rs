@@ -1,9 +1,13 @@
-//! The site between network namespaces: rooms that move between stations, partitions, clones and passphrases.
+//! The site between network namespaces: rooms that move between stations, partitions, clones, passphrases and backups.
 
 mod building;
+mod client;
+mod dead_computer;
 mod faults;
 mod figures;
 mod formats;
+mod losses;
 mod mishaps;
 mod moving;
 mod released;
+mod round_trip;
