@@ -115,7 +115,10 @@ fn restarted_sender_finds_its_loop() {
     // Long enough for a duplicate track to be copied.
     sender.wait_nth_event("stats", 3);
     assert_eq!(scene.copied().len(), 3, "{:?}", scene.copied());
-    assert_eq!(scene.songs(), ["song-0", "song-1", "song-2"]);
+    // The status lists only the rest of the current lap.
+    wait_until("a lap of all three songs", || {
+        scene.songs() == ["song-0", "song-1", "song-2"]
+    });
     scene.assert_no_gap();
     sender.signal(Signal::SIGTERM);
     sender.wait_for_code(0);
