@@ -1,5 +1,6 @@
 """The real Home Assistant, driven through the APIs that its frontend uses."""
 
+from contextlib import contextmanager
 import json
 import os
 from pathlib import Path
@@ -103,6 +104,14 @@ class Assistant:
         if self._process is not None:
             self._process.terminate()
             self._process.wait(START_S)
+
+    @contextmanager
+    def stopped(self):
+        self.stop()
+        try:
+            yield
+        finally:
+            self.start()
 
     def rest(self, method, path, **body):
         headers = {"Authorization": f"Bearer {self._token}"} if self._token else {}

@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import time
 
 import requests
 
@@ -17,6 +18,7 @@ ALBUM = "Hiss & Hum"
 ARTIST = "Édith+Noise"
 TITLES = ["First", "Second", "Third", "Fourth"]
 SONG_S = 90
+ENTERING_S = 3
 
 http = requests.Session()
 http.trust_env = False
@@ -88,17 +90,25 @@ class Box:
         self._key_flags = ["--no-key"]
         self.home.mkdir()
 
-        script = f"hostname {name} && echo ready && exec sleep infinity"
+        (self.home / "machine-id").write_text(f"{number:032x}\n")
+        # Without /etc/machine-id, the host name identifies a computer.
+        script = f"""hostname {name}
+            [ ! -e /etc/machine-id ] || mount --bind machine-id /etc/machine-id
+            echo ready
+            exec sleep infinity"""
+        namespaces = ["--net", "--uts", "--mount"]
         self._namespace = subprocess.Popen(
-            ["unshare", "--net", "--uts", "sh", "-c", script], stdout=subprocess.PIPE
+            ["unshare", *namespaces, "sh", "-ec", script],
+            cwd=self.home,
+            stdout=subprocess.PIPE,
         )
         assert self._namespace.stdout.readline() == b"ready\n"
         pid = self._namespace.pid
-        self._enter = ["nsenter", "--net", "--uts", "--target", str(pid)]
+        self._enter = ["nsenter", *namespaces, "--target", str(pid)]
         ip(f"link add {self._cable} master lan type veth peer name eth0 netns {pid}")
         ip(
             "link set lo up",
-            f"link set eth0 address 02:00:00:00:00:{number} up",
+            f"link set eth0 address 02:00:00:00:00:{number:02x} up",
             f"address add {self.address}/24 dev eth0",
             "route add default dev eth0",
             prefix=self._enter,
@@ -130,22 +140,23 @@ class Box:
         command = [*self._enter, LANRADIO, *arguments, *self._key_flags]
         return run(*command, env=self._environment()).decode().strip()
 
+    def send(self, *arguments):
+        """Run `lanradio send` instead of the listener."""
+        self.shut_down()
+        self._start("send", *arguments)
+
     def power_on(self):
         if self._node is not None:
             return
         ip(f"link set {self._cable} up")
         until(lambda: b" UP " in run(*self._enter, "ip", "-brief", "link"))
         files = ["--output", self.recording, "--events", self.home / "events.jsonl"]
+        self._start("listen", *files, *self._flags)
+
+    def _start(self, *arguments):
         with (self.home / "node.log").open("a") as log:
             self._node = subprocess.Popen(
-                [
-                    *self._enter,
-                    LANRADIO,
-                    "listen",
-                    *files,
-                    *self._flags,
-                    *self._key_flags,
-                ],
+                [*self._enter, LANRADIO, *arguments, *self._key_flags],
                 env=self._environment(),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -202,6 +213,15 @@ class Box:
     def room(self, name):
         """Return a room as this computer reports it."""
         return {room["name"]: room for room in self.get("site")["rooms"]}[name]
+
+    def speaker(self):
+        """Return the id of this computer's speaker."""
+        rooms = self.get("site")["rooms"]
+        speakers = (speaker for room in rooms for speaker in room["speakers"])
+        return {s["address"]: s["id"] for s in speakers if s["online"]}[self.address]
+
+    def name_room(self, name):
+        self.post("site/rename", room=until(self.speaker), name=name)
 
     def title(self):
         """Return the title of the current song of the unnamed station."""
@@ -308,3 +328,52 @@ class Building:
             return len(peers) == 1 and peers[0]
 
         return until(only_peer)
+
+
+class Cafe:
+    """A site for one test, with rooms that nobody has moved, and its entry."""
+
+    def __init__(self, assistant, make_box, passphrase):
+        self.ha = assistant
+        self.entry_id = None
+        self._make_box = make_box
+        self._passphrase = passphrase
+        self._boxes = []
+
+    def install(self, host, *flags, room=None, beside=None):
+        """Start a new resident, wait until it has a site, and perhaps name its room."""
+        flags = ["--resident", "--clock", "trusted", *flags]
+        box = self._make_box(host, self._passphrase, *flags)
+        self._boxes.append(box)
+        until(lambda: box.get("site")["id"] and box.room(host))
+        if beside:
+            until(lambda: box.get("site")["id"] == beside.get("site")["id"])
+        if room:
+            box.name_room(room)
+        until(lambda: (beside or box).room(room or host))
+        # A new resident needs a moment to enter itself in the site.
+        time.sleep(ENTERING_S)
+        return box
+
+    def add_entry(self, box):
+        self.entry_id = self.ha.enter(box)["result"]["entry_id"]
+
+    def players(self):
+        """Return each player's device and area, by the player's id."""
+        entities = self.ha.command("config/entity_registry/list")
+        devices = self.ha.command("config/device_registry/list")
+        areas = {device["id"]: device["area_id"] for device in devices}
+        return {
+            entity["entity_id"]: (entity["device_id"], areas[entity["device_id"]])
+            for entity in entities
+            if entity["config_entry_id"] == self.entry_id
+            and entity["entity_id"].startswith("media_player.")
+        }
+
+    def close(self):
+        for box in self._boxes:
+            box.cut_power()
+        if self.entry_id:
+            self.ha.remove_entry(self.entry_id)
+        for flow in self.ha.flows("zeroconf"):
+            self.ha.abandon(flow)

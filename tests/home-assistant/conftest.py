@@ -5,10 +5,11 @@ import re
 import pytest
 
 from assistant import Assistant
-from building import TITLES, Box, Building, make_bridge, make_music, name_bridge
+from building import TITLES, Box, Building, Cafe, make_bridge, make_music, name_bridge
 from waiting import until
 
 PASSPHRASE = "acid acorn acre acts afar affix"
+CAFE_PASSPHRASE = "cable cache cadet cage cake calm"
 
 
 @pytest.fixture(scope="session")
@@ -78,7 +79,7 @@ def ha(building, assistant, first_setup):
 @pytest.fixture(scope="session")
 def numbers():
     """Return unused numbers, since Home Assistant remembers even a deleted room."""
-    return iter(range(20, 100))
+    return iter(range(100, 250))
 
 
 @pytest.fixture
@@ -96,3 +97,17 @@ def make_box(tmp_path, bridge, numbers):
     yield make
     for box in boxes:
         box.remove()
+
+
+@pytest.fixture
+def cafe(building, assistant, first_setup, make_box):
+    """Return a new site without computers, while the usual building is dark."""
+    usual = {"entry_id": assistant.entries()[0]["entry_id"]}
+    # Home Assistant logs a traceback if it is stopped while an entry is searching.
+    assistant.command("config_entries/disable", **usual, disabled_by="user")
+    building.cut_power()
+    cafe = Cafe(assistant, make_box, building.passphrase and CAFE_PASSPHRASE)
+    yield cafe
+    cafe.close()
+    building.power_on()
+    assistant.command("config_entries/disable", **usual, disabled_by=None)

@@ -1,6 +1,7 @@
 """Rooms that are off or have left their group, and how they return."""
 
 from datetime import UTC, datetime, timedelta
+import time
 
 import pytest
 
@@ -11,6 +12,8 @@ from waiting import until
 THIRD = {"media_content_type": "music", "media_content_id": "third"}
 # A temporary station ends after 30 s, and opening hours within 80 s.
 ENDING_S = 120
+# A room borrows a station after 2 s, and returns to the main one as quickly.
+BORROWING_S = 5
 
 
 def play_third(players):
@@ -89,3 +92,34 @@ def test_rooms_that_have_left_fall_silent_at_closing_time(ha, building):
     finally:
         for rule in kitchen.get("schedule")["rules"]:
             kitchen.post("schedule/remove", rules=[rule["id"]])
+
+
+@pytest.mark.parametrize("borrowed", [None, "jazz"])
+def test_playing_in_a_room_that_is_off_attracts_no_unmoved_room(cafe, music, borrowed):
+    ha = cafe.ha
+    bar = cafe.install("bar", "--library", music)
+    patio = cafe.install("patio", beside=bar)
+    cafe.add_entry(bar)
+    until(lambda: bar.get("library")["songs"] == len(TITLES))
+    if borrowed:
+        cafe.install("office", beside=bar).send(music, "--station", borrowed)
+    before = {"source": borrowed or "Main", "state": "playing" if borrowed else "idle"}
+    for box in (bar, patio):
+        ha.expect(box.player, **before)
+    ha.script(to("turn_off", patio.player), play_third(patio.player))
+    ha.expect(patio.player, state="playing", media_title="Third")
+    time.sleep(BORROWING_S)
+    assert {key: ha.state(bar.player)[key] for key in before} == before
+
+
+def test_room_that_is_off_accepts_the_states_that_it_has(ha, building):
+    terrace = building.terrace.player
+    ha.script(
+        to("turn_off", terrace),
+        to("unjoin", terrace),
+        to("volume_set", terrace, volume_level=1),
+        to("volume_mute", terrace, is_volume_muted=False),
+        to("media_stop", terrace),
+    )
+    ha.expect(terrace, state="off")
+    assert not building.kitchen.get("queue")["paused"]

@@ -7,7 +7,6 @@ import probatio
 from yarl import URL
 
 from homeassistant.config_entries import (
-    SOURCE_IGNORE,
     SOURCE_RECONFIGURE,
     ConfigEntry,
     ConfigEntryState,
@@ -75,8 +74,10 @@ class LanradioConfigFlow(ConfigFlow, domain=DOMAIN):
         )
         properties = discovery_info.properties
         if site_id := properties.get("site"):
-            if entry := await self.async_set_unique_id(site_id):
+            if entry := await self._async_find_entry(site_id):
                 self._async_offer_address(entry)
+                return self.async_abort(reason="already_configured")
+            await self.async_set_unique_id(site_id)
             self._abort_if_unique_id_configured()
         elif properties.get("key") == "true":
             await self._async_handle_discovery_without_unique_id()
@@ -132,17 +133,44 @@ class LanradioConfigFlow(ConfigFlow, domain=DOMAIN):
             step_id="reauth_confirm", data_schema=PASSWORD_SCHEMA, errors=errors
         )
 
+    async def _async_find_entry(self, site_id: str) -> ConfigEntry | None:
+        """Return the discovered site's entry, which may know it by another id."""
+        entries = self._async_current_entries(include_ignore=False)
+        for entry in entries:
+            is_loaded = entry.state is ConfigEntryState.LOADED
+            ids = entry.runtime_data.data.ids if is_loaded else ()
+            if site_id in (entry.unique_id, *ids):
+                return entry
+        # Only the site's report has its former ids, and only an open site shows that.
+        if all(entry.data[CONF_PASSWORD] for entry in entries):
+            return None
+        node = Node(async_get_clientsession(self.hass), self._url, None)
+        try:
+            site = await node.get_site()
+        except LanradioError:
+            return None
+        return self._entry_of(site)
+
+    def _entry_of(
+        self, site: Site, other_than: ConfigEntry | None = None
+    ) -> ConfigEntry | None:
+        for entry in self._async_current_entries(include_ignore=False):
+            if entry is not other_than and is_site_of(entry, site):
+                return entry
+        return None
+
     def _async_offer_address(self, entry: ConfigEntry) -> None:
         """Give the discovered address to an entry that has lost its site.
 
         Anybody can advertise the site's id, and a computer cannot prove that it
         knows the password. So an entry with a password takes no address from mDNS.
         """
-        if entry.source == SOURCE_IGNORE or entry.data[CONF_PASSWORD] is not None:
-            return
-        is_loaded = entry.state is ConfigEntryState.LOADED
-        if not is_loaded or not entry.runtime_data.last_update_success:
-            self._abort_if_unique_id_configured(updates={CONF_URL: self._url})
+        entries = self.hass.config_entries
+        if entry.data[CONF_PASSWORD] is None and _has_lost_site(entry):
+            entries.async_update_entry(entry, data={**entry.data, CONF_URL: self._url})
+        # A loaded entry searches by itself.
+        if entry.state is ConfigEntryState.SETUP_RETRY:
+            entries.async_schedule_reload(entry.entry_id)
 
     async def _async_connect(self, password: str | None) -> ConfigFlowResult:
         """Finish the flow, or show the form that can put right what is wrong."""
@@ -168,11 +196,14 @@ class LanradioConfigFlow(ConfigFlow, domain=DOMAIN):
         }
         is_moving = self.source == SOURCE_RECONFIGURE
         moved = self._get_reconfigure_entry() if is_moving else None
-        for entry in self._async_current_entries(include_ignore=False):
-            if entry is not moved and is_site_of(entry, site):
+        if entry := self._entry_of(site, other_than=moved):
+            if is_moving or entry.disabled_by or not _has_lost_site(entry):
                 return self.async_abort(reason="already_configured")
+            moved = entry
         if moved is not None:
-            return self.async_update_reload_and_abort(moved, data=data)
+            return self.async_update_reload_and_abort(
+                moved, data_updates=data, reason="reconfigure_successful"
+            )
         await self.async_set_unique_id(site.id, raise_on_progress=False)
         return self.async_create_entry(title=site.name or DEFAULT_TITLE, data=data)
 
@@ -195,6 +226,11 @@ class LanradioConfigFlow(ConfigFlow, domain=DOMAIN):
             errors={"base": error} if error else None,
             description_placeholders={"url": self._url},
         )
+
+
+def _has_lost_site(entry: ConfigEntry) -> bool:
+    is_loaded = entry.state is ConfigEntryState.LOADED
+    return not is_loaded or not entry.runtime_data.last_update_success
 
 
 def _url_of(typed: str) -> str:

@@ -8,6 +8,8 @@ LOGGER = logging.getLogger(__package__)
 
 # In a config entry's data: the last known URL of each speaker's computer.
 CONF_PAGES: Final = "pages"
+# In a config entry's data: the speakers of each room, by the key of its device.
+CONF_ROOMS: Final = "rooms"
 
 DEFAULT_PORT: Final = 7777
 

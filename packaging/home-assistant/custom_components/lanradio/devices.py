@@ -1,8 +1,4 @@
-"""The devices of a site: one for the site itself, and one for each room.
-
-A room has no lasting id of its own, so its device is keyed by one of its speakers.
-It keeps that key when further speakers join it.
-"""
+"""The devices of a site: one for the site itself, and one for each room."""
 
 from yarl import URL
 
@@ -11,7 +7,8 @@ from homeassistant.core import HomeAssistant, callback
 from homeassistant.helpers import device_registry as dr
 
 from .api import Room, Site
-from .const import DEFAULT_PORT, DOMAIN
+from .const import CONF_ROOMS, DEFAULT_PORT, DOMAIN
+from .succession import KnownRoom, Lineage, Succession
 
 MANUFACTURER = "lanradio"
 STATION_PORTS = range(5004, 5036)
@@ -34,15 +31,7 @@ def async_update_devices(
 ) -> dict[str, Room]:
     """Create, update and remove devices, and return the rooms by their keys."""
     registry = dr.async_get(hass)
-    devices = async_devices(hass, entry)
-    rooms = {
-        next((key for key in devices if key in room.speaker_ids), room.id): room
-        for room in site.rooms
-    }
-    obsolete = (site.speakers.keys() - rooms.keys()) | _removed_speakers(site, previous)
-    for key in obsolete & devices.keys():
-        registry.async_remove_device(devices[key].id)
-
+    rooms = _async_assign_devices(hass, entry, site, previous)
     site_device = registry.async_get_or_create(
         config_entry_id=entry.entry_id,
         identifiers={(DOMAIN, entry.entry_id)},
@@ -64,6 +53,45 @@ def async_update_devices(
             via_device_id=site_device.id,
         )
     return rooms
+
+
+def is_inherited(entry: ConfigEntry, device: dr.AnyDeviceEntry) -> bool:
+    """Return whether a speaker of the device's room has replaced another."""
+    return any(any(_speakers_of(entry, key).values()) for _, key in device.identifiers)
+
+
+@callback
+def _async_assign_devices(
+    hass: HomeAssistant, entry: ConfigEntry, site: Site, previous: Site | None
+) -> dict[str, Room]:
+    """Give each room a key, and remove the devices of merged and removed rooms."""
+    devices = async_devices(hass, entry)
+    known = [
+        KnownRoom(key, device.name, _speakers_of(entry, key))
+        for key, device in devices.items()
+        if key != entry.entry_id
+    ]
+    succession = Succession(site, known)
+    rooms = succession.rooms()
+    remembered = {key: succession.lineage(room) for key, room in rooms.items()}
+    removed = _removed_speakers(site, previous)
+    for old in known:
+        if old.key in rooms:
+            continue
+        if succession.has_successor(old) or old.speakers.keys() <= removed:
+            dr.async_get(hass).async_remove_device(devices[old.key].id)
+        else:
+            remembered[old.key] = old.speakers
+    hass.config_entries.async_update_entry(
+        entry, data={**entry.data, CONF_ROOMS: remembered}
+    )
+    return rooms
+
+
+def _speakers_of(entry: ConfigEntry, key: str) -> Lineage:
+    """Return a device's speakers. Release 0.1.3 stored only one, as the key."""
+    rooms: dict[str, Lineage] = entry.data.get(CONF_ROOMS, {})
+    return rooms.get(key, {key: []})
 
 
 def _link(page: str | None) -> str | None:

@@ -35,7 +35,7 @@ def is_site_of(entry: ConfigEntry, site: Site) -> bool:
     The id alone cannot tell: it changes when the site gets its first resident, and
     a site with a passphrase has none before that.
     """
-    if site.id is not None and site.id == entry.unique_id:
+    if entry.unique_id in site.ids:
         return True
     return not site.speakers.keys().isdisjoint(entry.data[CONF_PAGES])
 
@@ -57,14 +57,15 @@ def async_remember(hass: HomeAssistant, entry: ConfigEntry, site: Site) -> None:
     entries = hass.config_entries
     pages = pages_of(site, entry.data[CONF_PAGES])
     entries.async_update_entry(entry, data={**entry.data, CONF_PAGES: pages})
-    if site.id is None or entries.async_entry_for_domain_unique_id(DOMAIN, site.id):
-        return
-    entries.async_update_entry(entry, unique_id=site.id)
-    # mDNS may have brought the new id first.
+    other_ids = set(site.ids) - {entry.unique_id}
+    if site.id and not entries.async_entry_for_domain_unique_id(DOMAIN, site.id):
+        entries.async_update_entry(entry, unique_id=site.id)
+    # mDNS may have brought a new id first, or that of new computers before a restore.
     for flow in entries.flow.async_progress_by_handler(
-        DOMAIN, match_context={"unique_id": site.id, "source": "zeroconf"}
+        DOMAIN, match_context={"source": "zeroconf"}
     ):
-        entries.flow.async_abort(flow["flow_id"])
+        if flow["context"].get("unique_id") in other_ids:
+            entries.flow.async_abort(flow["flow_id"])
 
 
 def _urls_of(entry: ConfigEntry) -> list[str]:

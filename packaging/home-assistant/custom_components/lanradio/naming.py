@@ -15,6 +15,8 @@ from homeassistant.core import Event, HomeAssistant, callback
 from homeassistant.helpers import device_registry as dr, entity_registry as er
 from homeassistant.util.dt import utcnow
 
+from .devices import is_inherited
+
 # Long enough for `setup`. An older id may be in a template or on a dashboard, where
 # it cannot be detected.
 NAMING_PERIOD = timedelta(minutes=15)
@@ -45,7 +47,11 @@ def async_follow_first_naming(hass: HomeAssistant, entry: ConfigEntry) -> None:
     def handle_device(event: Event[dr.EventDeviceRegistryUpdatedData]) -> None:
         if event.data["action"] != "update" or "name" not in event.data["changes"]:
             return
-        for entity in er.async_entries_for_device(registry, event.data["device_id"]):
+        device = dr.async_get(hass).async_get(event.data["device_id"])
+        # A replaced room may show its new computer's host name for a moment.
+        if device is None or is_inherited(entry, device):
+            return
+        for entity in er.async_entries_for_device(registry, device.id):
             if entity.entity_id in provisional and not _may_be_in_use(hass, entity):
                 new_id = registry.async_regenerate_entity_id(entity)
                 registry.async_update_entity(entity.entity_id, new_entity_id=new_id)

@@ -77,9 +77,8 @@ class Playback:
         site, room = self._coordinator.data, caller.room
         new_station = None
         # Rooms that are off are in no group, so they leave the others' queue alone.
-        if all(target.off for target in targets.values()) and site.is_heard(
-            room.station
-        ):
+        are_off = all(target.off for target in targets.values())
+        if are_off and stations.may_reach_rooms(site, room.station):
             if music.is_for_later:
                 raise ServiceValidationError(
                     translation_domain=DOMAIN,

@@ -25,6 +25,19 @@ def sources(site: Site) -> dict[str, str]:
     return {source_of(site, name): name for name in names}
 
 
+def may_reach_rooms(site: Site, station: str) -> bool:
+    """Return whether new music on a station may be heard in a room that is on.
+
+    A room that nobody has moved borrows a station until the main one is on air. The
+    report does not tell such a room from one that was moved there.
+    """
+    reached = [station]
+    on_air = [listed.name for listed in site.stations if listed.on_air]
+    if station == MAIN_STATION and station not in on_air:
+        reached += [name for name in on_air if not is_own_station(site, name)]
+    return any(map(site.is_heard, reached))
+
+
 def own_station(site: Site, room: Room) -> str:
     """Return a station on which a room can play alone, named as the web page does.
 

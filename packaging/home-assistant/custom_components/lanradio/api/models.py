@@ -18,6 +18,8 @@ class Speaker:
     online: bool
     version: str | None
     page: str | None
+    # The speakers whose place this one has taken, the oldest first.
+    replaces: tuple[str, ...]
 
     @classmethod
     def from_json(cls, speaker: Json) -> Self:
@@ -27,6 +29,7 @@ class Speaker:
             online=speaker["online"],
             version=speaker["version"],
             page=speaker["page"],
+            replaces=tuple(speaker.get("replaces", ())),
         )
 
 
@@ -109,6 +112,7 @@ class Station:
     """A queue, which any number of rooms play in step."""
 
     name: str
+    on_air: bool
     paused: bool
     now_playing: NowPlaying | None
 
@@ -118,6 +122,7 @@ class Station:
         playing = station["now_playing"]
         return cls(
             name=station["name"] or MAIN_STATION,
+            on_air=station["on_air"],
             paused=station["paused"],
             now_playing=NowPlaying.from_json(playing) if playing else None,
         )
@@ -150,6 +155,7 @@ class Site:
     """The rooms, stations and problems of a building."""
 
     id: str | None
+    former_ids: tuple[str, ...]
     name: str | None
     has_passphrase: bool
     rooms: tuple[Room, ...]
@@ -164,6 +170,7 @@ class Site:
         """Parse the site's report."""
         return cls(
             id=site["id"],
+            former_ids=tuple(site.get("former_ids", ())),
             name=site["name"],
             has_passphrase=site["key"],
             rooms=tuple(map(Room.from_json, filter(_can_be_controlled, site["rooms"]))),
@@ -173,6 +180,11 @@ class Site:
             has_rules=site["timetable"]["rules"] > 0,
             clock_trusted=site["timetable"]["clock"]["trusted"],
         )
+
+    @property
+    def ids(self) -> tuple[str, ...]:
+        """Return every id that the site has or has had."""
+        return self.former_ids if self.id is None else (self.id, *self.former_ids)
 
     @property
     def speakers(self) -> dict[str, Speaker]:
