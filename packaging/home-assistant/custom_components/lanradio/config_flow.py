@@ -85,6 +85,7 @@ class LanradioConfigFlow(ConfigFlow, domain=DOMAIN):
             # An open site always has an id. A computer that is still starting
             # advertises itself again with it, and an old release never does.
             return self.async_abort(reason="unsupported")
+        self.context["configuration_url"] = self._url
         return await self.async_step_zeroconf_confirm()
 
     async def async_step_zeroconf_confirm(

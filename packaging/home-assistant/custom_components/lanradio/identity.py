@@ -23,7 +23,7 @@ def async_create_client(
         Failover(
             async_get_clientsession(hass),
             password,
-            urls=lambda: _urls_of(entry),
+            urls=lambda: _urls_of(entry) + ([] if password else _discovered(hass)),
             is_own_site=lambda site: is_site_of(entry, site),
         )
     )
@@ -73,3 +73,15 @@ def _urls_of(entry: ConfigEntry) -> list[str]:
     pages = entry.data[CONF_PAGES].values()
     usual = [str(URL(page).with_port(DEFAULT_PORT)) for page in pages]
     return [entry.data[CONF_URL], *usual, *pages]
+
+
+def _discovered(hass: HomeAssistant) -> list[str]:
+    """Return the addresses of the sites that were found, and have not been added.
+
+    One of them may become this site by a restore, which mDNS does not always report.
+    Anybody can advertise an address, so these must never get a password.
+    """
+    flows = hass.config_entries.flow.async_progress_by_handler(
+        DOMAIN, match_context={"source": "zeroconf"}
+    )
+    return [url for flow in flows if (url := flow["context"].get("configuration_url"))]
