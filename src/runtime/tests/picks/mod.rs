@@ -437,3 +437,18 @@ fn a_host_pauses_while_nobody_listens_and_continues_where_it_was() {
     assert_eq!(world.queue(host)["paused"], true);
     assert_eq!(world.titles(host), ["a*"]);
 }
+
+#[test]
+fn room_that_waits_to_hand_over_exits_when_the_music_ends() {
+    let (mut world, hall, bar) = rooms(5);
+    world.pick(hall, &["x"], When::Now);
+    world.until("the last frames", |world| {
+        let current = world[hall].member().engine.node().current_song();
+        current.is_some_and(|(_, frames)| frames >= 245)
+    });
+    world.kill(bar);
+    let now = world[hall].services().session.now();
+    world[hall].participant().handle_stop(now);
+    assert!(world[hall].member().engine.node().is_leaving());
+    world.wait_success(hall);
+}

@@ -31,6 +31,8 @@ pub(super) struct Ending {
 impl Ending {
     /// Ends the station after the last frame that was sent.
     pub(super) fn start(leader: Box<Leader>, node: &mut Common, reason: EndReason) -> Ending {
+        // A leader that was waiting to leave has nothing more to hand over.
+        node.departs |= leader.leaves() && reason != EndReason::Left;
         let next = leader.next();
         if !leader.is_idle() {
             node.session.plan.timeline.set_run_end(Some(next));
