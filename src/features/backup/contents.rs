@@ -79,7 +79,7 @@ impl Contents {
                 continue;
             }
             let lack = format!(
-                "The playlist {name} lacks {} of its {total} songs",
+                "The playlist {name} lacks songs ({} of {total})",
                 songs.len()
             );
             let titles = songs
@@ -87,7 +87,7 @@ impl Contents {
                 .filter_map(|id| Some(&*self.songs.get(*id)?.title));
             sentences.push(match list(titles) {
                 Some(titles) => {
-                    format!("{lack}: {titles}. They return once their files are in the library.")
+                    format!("{lack}: {titles}. They return once their files are in the library or are uploaded again.")
                 }
                 None => format!("{lack}, and this backup does not say which. Add them again unless they return when the music has been scanned."),
             });

@@ -140,7 +140,7 @@ fn playlist_gets_the_new_ids_and_a_missing_song_is_named_and_found_later() {
     assert_eq!(backup.values, playlist(&[12, 1]));
     let missing = backup.missing_songs(&present);
     assert!(
-        matches!(&missing[..], [one] if one.contains("Evening lacks 1 of its 2 songs: One.")),
+        matches!(&missing[..], [one] if one.contains("Evening lacks songs (1 of 2): One.")),
         "{missing:?}"
     );
     let later = library(&[(11, "One")]).remembering(Arc::new(backup.songs));
