@@ -147,6 +147,7 @@ fn import(args: &SheetArgs) -> Task {
             days: args.days.clone(),
             sound: args.announce.clone(),
             rooms: args.rooms.clone(),
+            ignores_unknown: false,
         },
         replace: Replace::of(args.replace, args.replace_types),
         is_dry_run: args.dry_run,

@@ -27,6 +27,9 @@ pub(crate) struct SheetQuery {
     /// Whether to remove only those of them whose day types the spreadsheet has.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) replace_types: bool,
+    /// Whether to leave out the columns whose meaning is unknown, instead of refusing the file.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ignore_unknown: bool,
     /// Whether to answer with a preview, and change nothing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) dry_run: bool,
@@ -67,6 +70,8 @@ pub(crate) struct SheetImport {
     pub(crate) added_rules: Vec<Rule>,
     /// The rules that the import removes.
     pub(crate) removed_rules: Vec<Rule>,
+    /// The columns that `ignore_unknown` leaves out: their headings, or else their letters.
+    pub(crate) unknown_columns: Vec<String>,
 }
 
 /// The response to the import of a calendar, or to its preview.

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::days::{self, DASHES, DayText, Unreadable};
 use crate::refusal::quoted;
+use crate::table::BUILT_IN_SOUNDS;
 
 /// The cell that addresses all rooms. A room of this name is written in quotation marks.
 pub(super) const ALL_ROOMS: &str = "all";
@@ -11,6 +12,9 @@ pub(super) const ALL_ROOMS: &str = "all";
 pub(super) const UNNAMED_STATION: &str = "-";
 /// The numbers as which spreadsheet programs store the dates from 2000 to 2099.
 const DATE_SERIALS: Range<u32> = 36_526..73_051;
+const SOUND_FILES: [&str; 8] = [
+    ".mp3", ".wav", ".ogg", ".opus", ".flac", ".m4a", ".aac", ".aiff",
+];
 const YES: [&str; 14] = [
     "x", "yes", "y", "true", "1", "on", "✓", "✔", "×", "ja", "wahr", "oui", "sí", "si",
 ];
@@ -22,9 +26,16 @@ pub(super) fn is_blank(cell: &str) -> bool {
 }
 
 pub(super) fn means_all_rooms(cell: &str) -> bool {
-    [ALL_ROOMS, "all rooms", "everywhere"]
-        .iter()
-        .any(|all| cell.eq_ignore_ascii_case(all))
+    [
+        ALL_ROOMS,
+        "all rooms",
+        "everywhere",
+        "alle",
+        "toutes",
+        "todas",
+    ]
+    .iter()
+    .any(|all| cell.eq_ignore_ascii_case(all))
 }
 
 /// Splits a list of rooms at commas and semicolons. A name that contains either is quoted, with `""` for a quotation mark.
@@ -116,4 +127,13 @@ pub(super) fn not_a_time(cell: &str) -> String {
         }
         Err(_) => format!("{text} is not a time; write it like 08:05 or 8:05 AM"),
     }
+}
+
+pub(super) fn is_sound(cell: &str) -> bool {
+    let name = cell.to_lowercase();
+    BUILT_IN_SOUNDS.contains(&&*name) || SOUND_FILES.iter().any(|ending| name.ends_with(ending))
+}
+
+pub(super) fn is_am_or_pm(cell: &str) -> bool {
+    ["am", "pm"].contains(&&*cell.replace('.', "").to_lowercase())
 }

@@ -2,25 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use super::cells::not_an_entry;
+use super::cells::{is_am_or_pm, is_sound, not_an_entry};
 use super::days::{self, DayText, Unreadable};
 use super::grid::{Row, column_letters};
-use super::headings::{Column, declares_24_hours, without_24h};
+use super::headings::{Column, declares_24_hours, is_vague, without_24h};
 use super::layout::{
     ONE_TABLE, check_one_table, has_time, header_index, is_comment, is_time, undated_time,
 };
 use super::times::{ClockStyle, Entry, mentions_time};
 use crate::days::{DayType, Weekdays};
 use crate::refusal::{Refusal, quoted};
-use crate::table::BUILT_IN_SOUNDS;
 
 /// The maximum number of lines that a warning lists.
 const LISTED_LINES: usize = 8;
 /// In a column of times, a text of up to this length with a digit in it is a mistyped time, and not a title.
 const TYPO_CHARS: usize = 8;
-const SOUND_FILES: [&str; 8] = [
-    ".mp3", ".wav", ".ogg", ".opus", ".flac", ".m4a", ".aac", ".aiff",
-];
+const REMEDY_FOR_TEXT: &str = "give it one of the headings start, end, days, day type, sound, rooms and label, or the heading notes to ignore it";
 
 /// The rows that hold rules, and the meaning of their cells.
 #[derive(Debug)]
@@ -28,10 +25,16 @@ pub(super) struct Table<'a> {
     pub(super) header: Option<&'a Row>,
     pub(super) columns: Vec<Column>,
     pub(super) rows: Vec<&'a Row>,
+    /// The columns that neither their headings nor their values explain.
+    unknown: Vec<usize>,
 }
 
 impl<'a> Table<'a> {
-    pub(super) fn find(all: &'a [Row], warnings: &mut Vec<String>) -> Result<Table<'a>, Refusal> {
+    pub(super) fn find(
+        all: &'a [Row],
+        ignores_unknown: bool,
+        warnings: &mut Vec<String>,
+    ) -> Result<Table<'a>, Refusal> {
         check_one_table(all)?;
         let at = header_index(all);
         let header = at.map(|at| &all[at]);
@@ -53,12 +56,22 @@ impl<'a> Table<'a> {
             header,
             columns: Vec::new(),
             rows: rest[start..end].to_vec(),
+            unknown: Vec::new(),
         };
         // An export of an empty timetable is refused too, so that no mistake can replace all rules with none.
         if table.rows.is_empty() {
             return Err(no_times(&rest, header));
         }
         table.name_columns(warnings)?;
+        // Without their column of AM and PM, the times would be wrong.
+        let is_needed = |at: &usize| table.values(*at).any(is_am_or_pm);
+        if table
+            .unknown
+            .iter()
+            .any(|at| !ignores_unknown || is_needed(at))
+        {
+            return Err(table.refuse_unknown());
+        }
         for row in titles {
             Table::check_title(row)?;
         }
@@ -80,6 +93,15 @@ impl<'a> Table<'a> {
 
     pub(super) fn heading(&self, at: usize) -> &str {
         self.header.map_or("", |header| header.cell(at))
+    }
+
+    /// The headings of the unknown columns, or else their letters.
+    pub(super) fn unknown_columns(&self) -> Vec<String> {
+        let name = |at: &usize| match self.heading(*at) {
+            "" => column_letters(*at),
+            heading => heading.to_owned(),
+        };
+        self.unknown.iter().map(name).collect()
     }
 
     /// Whether a row has nothing but a title, which may be in a column of times.
@@ -140,21 +162,15 @@ impl<'a> Table<'a> {
             .header
             .map_or(Vec::new(), |header| Column::all_named(&header.cells));
         named.resize(width.max(named.len()), None);
-        // "Period" may head times, and "Date" may head dates with times.
-        let has_start = named.contains(&Some(Column::Start));
-        for (at, column) in named.iter_mut().enumerate() {
-            if !has_start
-                && matches!(column, Some(Column::Label | Column::Days | Column::DayType))
-                && self.is_mostly(at, is_time)
-            {
-                *column = Some(Column::Start);
-            }
-        }
+        self.find_start(&mut named);
         for at in 0..named.len() {
-            let column = match named[at].clone() {
-                Some(column) => column,
-                None => self.infer(at, &named, warnings)?,
-            };
+            let column = named[at]
+                .clone()
+                .or_else(|| self.infer(at, &named, warnings));
+            if column.is_none() {
+                self.unknown.push(at);
+            }
+            let column = column.unwrap_or(Column::Ignored);
             let can_repeat = matches!(column, Column::Label | Column::Notes | Column::Ignored);
             if let Some(first) = self
                 .columns
@@ -169,6 +185,7 @@ impl<'a> Table<'a> {
         let has_label = self.columns.contains(&Column::Label);
         for at in 0..self.columns.len() {
             match self.columns[at] {
+                _ if self.unknown.contains(&at) => {}
                 Column::Notes if !has_label => self.columns[at] = Column::Label,
                 Column::Notes | Column::Ignored if self.values(at).next().is_some() => {
                     warnings.push(format!("The import ignores {}.", self.name(at)));
@@ -177,6 +194,66 @@ impl<'a> Table<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Corrects the kinds of columns where the start times are not under the heading that says so.
+    fn find_start(&self, named: &mut [Option<Column>]) {
+        let timed = Vec::from_iter((0..named.len()).filter(|at| self.is_mostly(*at, is_time)));
+        // "Period" may head times, "Date" dates with times, and "Salida" the only times.
+        let starts = Vec::from_iter(timed.iter().filter(|at| match named[**at] {
+            Some(Column::Start | Column::Label | Column::Days | Column::DayType) => true,
+            Some(Column::End) => timed.len() == 1 && !named.contains(&Some(Column::Start)),
+            _ => false,
+        }));
+        // In "Hora, Inicio, Fin", the first column numbers the lessons.
+        for (at, column) in named.iter_mut().enumerate() {
+            if *column == Some(Column::Start)
+                && !starts.is_empty()
+                && !self.values(at).any(mentions_time)
+            {
+                *column = Some(Column::Label);
+            }
+        }
+        if !named.contains(&Some(Column::Start)) {
+            for at in starts {
+                named[*at] = Some(Column::Start);
+            }
+        }
+    }
+
+    /// Refuses all unknown columns at once.
+    fn refuse_unknown(&self) -> Refusal {
+        let first_row = |at: usize| {
+            let filled = self.rows.iter().find(|row| !row.cell(at).is_empty());
+            *filled.unwrap_or(&self.rows[0])
+        };
+        let named = Vec::from_iter(self.columns.iter().cloned().map(Some));
+        let example =
+            |at: usize| format!("{} with {}", self.name(at), quoted(first_row(at).cell(at)));
+        let (times, texts): (Vec<usize>, Vec<usize>) = self
+            .unknown
+            .iter()
+            .partition(|at| self.is_mostly(**at, is_time));
+        let groups = [
+            (texts, REMEDY_FOR_TEXT.into()),
+            (times, remedy_for_times(&named)),
+        ];
+        let reasons = groups.into_iter().filter_map(|(columns, remedy)| {
+            let examples = Vec::from_iter(columns.into_iter().map(example));
+            Some(match examples.split_last()? {
+                (only, []) => format!("what {only} means; {remedy}"),
+                (last, others) => format!(
+                    "what {} and {last} mean; for each, {remedy}",
+                    others.join(", ")
+                ),
+            })
+        });
+        let reasons = Vec::from_iter(reasons).join(". It is also unclear ");
+        let first = self.unknown[0];
+        let header = self.header.filter(|_| !self.heading(first).is_empty());
+        header
+            .unwrap_or(first_row(first))
+            .refuse(format_args!("it is unclear {reasons}"))
     }
 
     /// Refuses two columns of the same kind. `named` has the kinds of all columns.
@@ -239,16 +316,15 @@ impl<'a> Table<'a> {
         at: usize,
         named: &[Option<Column>],
         warnings: &mut Vec<String>,
-    ) -> Result<Column, Refusal> {
-        let Some(first) = self.rows.iter().find(|row| !row.cell(at).is_empty()) else {
-            return Ok(Column::Ignored);
-        };
+    ) -> Option<Column> {
+        if self.values(at).next().is_none() {
+            return Some(Column::Ignored);
+        }
         let lacks = |column: Column| !named.contains(&Some(column));
-        let heading = self.heading(at).to_lowercase();
-        let is_unnamed = ["", "#", "bell", "bells"].contains(&&*heading);
+        let is_unnamed = is_vague(self.heading(at));
         let is_days = |cell: &str| days::read(cell) != Err(Unreadable::Unknown);
         let distinct = BTreeSet::from_iter(self.values(at)).len();
-        let column = if self.is_mostly(at, is_time) {
+        if self.is_mostly(at, is_time) {
             let is_first = !named.iter().flatten().any(Column::can_hold_times);
             if is_first && !is_unnamed {
                 warnings.push(format!("The import reads {} as the times.", self.name(at)));
@@ -275,20 +351,7 @@ impl<'a> Table<'a> {
             Some(Column::Label)
         } else {
             None
-        };
-        column.ok_or_else(|| {
-            let row = self.header.filter(|_| !heading.is_empty()).unwrap_or(first);
-            let remedy = if self.is_mostly(at, is_time) {
-                remedy_for_times(named)
-            } else {
-                "give it one of the headings start, end, days, day type, sound, rooms and label, or the heading notes to ignore it".into()
-            };
-            row.refuse(format_args!(
-                "it is unclear what {} with {} means; {remedy}",
-                self.name(at),
-                quoted(first.cell(at))
-            ))
-        })
+        }
     }
 
     fn is_row_number(&self, at: usize) -> bool {
@@ -430,13 +493,4 @@ fn may_overlap(one: &str, other: &str) -> bool {
         (Ok(one), Ok(other)) => one.overlaps(other),
         _ => true,
     }
-}
-
-fn is_sound(cell: &str) -> bool {
-    let name = cell.to_lowercase();
-    BUILT_IN_SOUNDS.contains(&&*name) || SOUND_FILES.iter().any(|ending| name.ends_with(ending))
-}
-
-fn is_am_or_pm(cell: &str) -> bool {
-    ["am", "pm"].contains(&&*cell.replace('.', "").to_lowercase())
 }

@@ -5,6 +5,7 @@ use std::fmt;
 
 use jiff::civil::Date;
 
+use super::spelling::{UNTIL, plain, without_from};
 use crate::days::BUILT_IN_DAY_TYPES;
 
 /// The day type of a rule that runs on days of every type.
@@ -12,12 +13,12 @@ pub(super) const ANY_TYPE: &str = "any";
 pub(super) const DASHES: [char; 5] = ['-', '–', '—', '−', '‑'];
 /// The weekdays as rules spell them.
 pub(super) const WEEK: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
-/// Their names in English, German, French and Spanish.
+/// Their names in English, German, French and Spanish, without accents.
 const LANGUAGES: [&str; 4] = [
     "monday tuesday wednesday thursday friday saturday sunday",
     "montag dienstag mittwoch donnerstag freitag samstag sonntag",
     "lundi mardi mercredi jeudi vendredi samedi dimanche",
-    "lunes martes miércoles jueves viernes sábado domingo",
+    "lunes martes miercoles jueves viernes sabado domingo",
 ];
 /// A date is valid if all the formats that fit it agree.
 const DATE_FORMATS: [&str; 14] = [
@@ -111,12 +112,13 @@ pub(super) fn built_in_type(text: &str) -> Option<&'static str> {
 
 /// Whether a heading can be an abbreviation of this weekday, counted from Monday.
 pub(super) fn abbreviates(heading: &str, weekday: usize) -> bool {
-    let heading = heading.trim_end_matches('.').to_lowercase();
+    let heading = plain(heading.trim_end_matches('.'));
     let mut names = LANGUAGES
         .iter()
         .filter_map(|week| week.split(' ').nth(weekday));
     !heading.is_empty() && names.any(|name| name.starts_with(&heading))
         || heading == "r" && weekday == 3
+        || heading == "x" && weekday == 2
 }
 
 fn words(cell: &str) -> Vec<String> {
@@ -124,13 +126,17 @@ fn words(cell: &str) -> Vec<String> {
 }
 
 fn weekdays(text: &str) -> Option<String> {
+    let text = with_plain_dashes(&plain(text));
+    let text = without_from(&text);
     match text {
-        "daily" | "every day" | "everyday" | "täglich" => return Some("daily".into()),
-        "weekdays" | "weekday" | "school days" => return Some("mon-fri".into()),
+        "daily" | "every day" | "everyday" | "taglich" | "tous les jours" | "todos los dias"
+        | "diario" => return Some("daily".into()),
+        "weekdays" | "weekday" | "school days" | "l-v" => return Some("mon-fri".into()),
         "weekends" | "weekend" => return Some("sat,sun".into()),
         _ => {}
     }
-    let text = with_plain_dashes(text).replace(" and ", ",");
+    let conjunctions = [" and ", " und ", " et ", " y "].into_iter();
+    let text = conjunctions.fold(text.to_owned(), |text, word| text.replace(word, ","));
     let in_language = |week: &str| {
         let items = text.split([',', ';', '/', '&', '+', '|', ' ']);
         let items = items
@@ -157,9 +163,11 @@ fn weekdays(text: &str) -> Option<String> {
 /// The only day of `week` whose name starts with `word`.
 fn weekday(word: &str, week: &str) -> Option<&'static str> {
     let word = word.trim_end_matches('.');
-    let word = word
-        .strip_suffix("days")
-        .map_or(word, |_| &word[..word.len() - 1]);
+    let singular = word.strip_suffix('s');
+    let word = week
+        .split(' ')
+        .find(|name| Some(*name) == singular)
+        .unwrap_or(word);
     let min_bytes = if week == LANGUAGES[0] { 1 } else { 2 };
     let days = week.split(' ').zip(WEEK);
     let mut days = days.filter(|(name, _)| word.len() >= min_bytes && name.starts_with(word));
@@ -188,9 +196,10 @@ fn date(text: &str) -> Result<Date, Unreadable> {
 
 /// Spells every range as `a-b`.
 fn with_plain_dashes(text: &str) -> String {
-    let words = [" to ", " through ", " thru ", " bis "].into_iter();
-    let text = words.fold(text.replace(DASHES, "-"), |text, word| {
-        text.replace(word, "-")
-    });
+    let text = UNTIL
+        .into_iter()
+        .fold(text.replace(DASHES, "-"), |text, word| {
+            text.replace(word, "-")
+        });
     text.replace(" -", "-").replace("- ", "-")
 }

@@ -1,6 +1,7 @@
 //! The kinds of column, and the headings that name them.
 
 use super::days::{self, DayText, WEEK};
+use super::spelling::plain;
 
 /// What a column holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,51 +32,62 @@ const HEADINGS: [(Column, &str); 15] = [
     (
         Column::Start,
         "time,times,start,starts,begin,begins,from,at,when,bell time,bell times,ring time,time of day,\
-         zeit,uhrzeit,beginn,anfang,von,heure,horaire,début,debut,hora,inicio",
+         zeit,uhrzeit,beginn,anfang,von,ab,startzeit,anfangszeit,klingelzeit,stundenbeginn,unterrichtsbeginn,\
+         heure,horaire,debut,entree,de,hora,inicio,entrada,comienzo,empieza,inicia,desde",
     ),
-    (Column::End, "end,ends,finish,stop,to,until,ende,bis,fin"),
-    (Column::Every, "every,interval"),
+    (
+        Column::End,
+        "end,ends,finish,stop,to,until,ende,bis,schluss,endzeit,stundenende,unterrichtsende,\
+         fin,sortie,final,finalizacion,salida,termino,termina,hasta",
+    ),
+    (Column::Every, "every,interval,intervall"),
     (
         Column::Days,
         "day,days,weekday,weekdays,day of week,days of week,day of the week,days of the week,date,dates,\
-         tag,tage,wochentag,wochentage,datum,jour,jours,día,días,dia,dias,fecha",
+         tag,tage,wochentag,wochentage,datum,jour,jours,jour semaine,jours semaine,dia,dias,dia semana,dias semana,fecha",
     ),
     (
         Column::DayType,
-        "day type,daytype,type of day,schedule,timetable",
+        "day type,daytype,type of day,schedule,timetable,tagesart,tagestyp,horaires,type jour,type journee,horario,horarios,tipo dia",
     ),
     (
         Column::Sound,
-        "sound,announce,announcement,tone,file,sound file,audio,ton,klang,son,sonido",
+        "sound,announce,announcement,tone,file,sound file,audio,ton,klang,klingelton,son,melodie,sonido,tono,melodia",
     ),
-    (Column::Play, "play,music,playlist"),
+    (Column::Play, "play,music,playlist,musik,musique,musica"),
     (Column::Shuffle, "shuffle"),
-    (Column::Volume, "volume"),
+    (Column::Volume, "volume,lautstarke,volumen"),
     (
         Column::Rooms,
-        "room,rooms,zone,zones,area,areas,location,where,speaker,speakers,raum,räume,salle,salles,aula,sala",
+        "room,rooms,zone,zones,area,areas,location,where,speaker,speakers,\
+         raum,raume,ort,bereich,salle,salles,lieu,aula,aulas,sala,salas,salon,zona,zonas,lugar",
     ),
     (Column::Station, "station"),
     (
         Column::Label,
         "label,name,period,lesson,block,session,event,title,activity,description,\
-         stunde,bezeichnung,cours,période,periodo,período",
+         stunde,stunden,std,schulstunde,unterrichtsstunde,unterricht,lektion,einheit,fach,bezeichnung,beschreibung,ereignis,\
+         cours,periode,periodes,creneau,creneaux,seance,sequence,plage,lecon,matiere,nom,libelle,intitule,activite,evenement,\
+         periodo,periodos,clase,clases,modulo,modulos,bloque,sesion,tramo,franja,leccion,materia,asignatura,nombre,actividad,evento,descripcion",
     ),
-    (Column::Enabled, "enabled,active"),
+    (Column::Enabled, "enabled,active,aktiv,actif,activo"),
     (
         Column::Notes,
-        "note,notes,comment,comments,remark,remarks,bemerkung,notiz,remarque,notas",
+        "note,notes,comment,comments,remark,remarks,bemerkung,bemerkungen,anmerkung,anmerkungen,hinweis,hinweise,kommentar,notiz,\
+         remarque,remarques,commentaire,commentaires,observations,nota,notas,comentario,comentarios,observaciones",
     ),
     (
         Column::Ignored,
-        "id,no,nr,number,duration,length,minutes,mins,min,dauer,durée,duración",
+        "id,no,nr,number,duration,length,minutes,mins,min,nummer,dauer,minuten,n,numero,duree,duracion,minutos",
     ),
 ];
 /// Words that add nothing to a heading, as in "Room(s)" and "Start time (hh:mm)".
-const FILLERS: [&str; 14] = [
-    "s", "24", "24h", "h", "hour", "hh", "mm", "ss", "time", "name", "bell", "min", "mins",
-    "minutes",
-];
+const FILLERS: &str = "s,24,24h,h,hour,hh,mm,ss,time,name,bell,min,mins,minutes,\
+    uhr,uhrzeit,zeit,minuten,heure,horaire,sonnerie,hora,horario,horaria,timbre,minutos";
+/// The words that join two nouns, as in "Fin de la clase".
+const LINKS: &str = "der,de,du,des,d,del,la,l";
+/// Headings that may stand above times, sounds or labels, so that the values have to decide.
+const VAGUE: &str = ",#,bell,bells,klingel,gong,sonnerie,sonneries,timbre,timbres";
 /// A longer cell cannot be a heading.
 const MAX_BYTES: usize = 60;
 
@@ -89,21 +101,34 @@ impl Column {
         let find = |words: &[String]| {
             let name = words.join(" ");
             let mut kinds = HEADINGS.iter();
-            let kind = kinds.find(|(_, names)| names.split(',').any(|known| known == name));
+            let kind = kinds.find(|(_, names)| is_in(names, &name));
             kind.map(|(column, _)| column.clone())
         };
         let mut essential = words.clone();
-        essential.retain(|word| !FILLERS.contains(&&**word));
+        essential.retain(|word| !is_in(FILLERS, word) && !is_in(LINKS, word));
+        // "Début du cours" is a start.
+        let of_lesson = || {
+            let (noun, rest) = essential.split_at_checked(1)?;
+            let is_linked = words.iter().any(|word| is_in(LINKS, word));
+            find(noun).filter(|_| is_linked && find(rest) == Some(Column::Label))
+        };
         let first = words.get(..1).filter(|_| essential.is_empty());
         find(&words)
             .or_else(|| find(&essential))
             .or_else(|| find(first?))
+            .or_else(of_lesson)
             .or_else(|| days::read(without_24h(heading)).ok().map(Column::On))
     }
 
     /// The kinds of all columns in a header row. In `M T W T F`, the order tells the days apart.
     pub(super) fn all_named(headings: &[String]) -> Vec<Option<Column>> {
         let mut columns: Vec<_> = headings.iter().map(|cell| Column::named(cell)).collect();
+        // Only after "De" is "A" an end. Elsewhere it may be a day type.
+        for at in 1..headings.len() {
+            if plain(&headings[at - 1]) == "de" && plain(&headings[at]) == "a" {
+                columns[at] = Some(Column::End);
+            }
+        }
         let is_monday = |at: &usize| {
             let mut week = headings.iter().skip(*at).take(5).enumerate();
             at + 5 <= headings.len() && week.all(|(day, heading)| days::abbreviates(heading, day))
@@ -128,6 +153,11 @@ impl Column {
     }
 }
 
+/// Whether a heading leaves open what its column holds.
+pub(super) fn is_vague(heading: &str) -> bool {
+    is_in(VAGUE, &plain(heading))
+}
+
 /// Whether a heading says that the file uses the 24-hour clock.
 pub(super) fn declares_24_hours(heading: &str) -> bool {
     let text = format!(" {} ", normalised(heading).join(" ")).replace(" 24 ", " 24");
@@ -150,7 +180,11 @@ pub(super) fn without_24h(heading: &str) -> &str {
     }
 }
 
-/// Splits a heading into lower-case words. It also splits `start_time` and `StartTime`.
+fn is_in(list: &str, name: &str) -> bool {
+    list.split(',').any(|known| known == name)
+}
+
+/// Splits a heading into [`plain`] words. It also splits `start_time` and `StartTime`.
 fn normalised(heading: &str) -> Vec<String> {
     let mut spaced = String::new();
     for c in heading.chars() {
@@ -159,9 +193,10 @@ fn normalised(heading: &str) -> Vec<String> {
         }
         spaced.push(c);
     }
+    let spaced = plain(&spaced);
     let words = spaced.split(|c: char| !c.is_alphanumeric());
     words
         .filter(|word| !word.is_empty())
-        .map(str::to_lowercase)
+        .map(str::to_owned)
         .collect()
 }

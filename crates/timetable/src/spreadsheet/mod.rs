@@ -15,6 +15,7 @@ mod grid;
 mod headings;
 mod layout;
 mod rules;
+mod spelling;
 #[cfg(test)]
 mod tests;
 mod times;
@@ -36,6 +37,8 @@ pub struct Sheet {
     pub rules: Vec<(usize, Rule)>,
     /// Sentences about what was assumed or left out.
     pub warnings: Vec<String>,
+    /// The columns that [`Defaults::ignores_unknown`] left out: their headings, or else their letters.
+    pub unknown_columns: Vec<String>,
 }
 
 /// Reads a CSV file or an `.xlsx` workbook. `decode` detects the encoding of a CSV file, and returns its text with `\n` at the ends of lines.
@@ -79,7 +82,11 @@ fn from_rows(
     defaults: &Defaults,
     mut warnings: Vec<String>,
 ) -> Result<Sheet, Refusal> {
-    let table = columns::Table::find(rows, &mut warnings)?;
+    let table = columns::Table::find(rows, defaults.ignores_unknown, &mut warnings)?;
     let rules = rules::read(&table, defaults, &mut warnings)?;
-    Ok(Sheet { rules, warnings })
+    Ok(Sheet {
+        rules,
+        warnings,
+        unknown_columns: table.unknown_columns(),
+    })
 }

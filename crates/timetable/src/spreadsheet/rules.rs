@@ -22,7 +22,7 @@ use crate::when::format_time;
 /// The default days for a row that names none, since most files come from schools.
 const SCHOOL_DAYS: &str = "mon-fri";
 
-/// The values for rows that do not specify their own.
+/// The values for rows that do not specify their own, and the treatment of unknown columns.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Defaults {
     /// The days, as in a rule: `mon-fri` or `short mon-fri`.
@@ -31,6 +31,8 @@ pub struct Defaults {
     pub sound: Option<String>,
     /// The rooms.
     pub rooms: Vec<String>,
+    /// Whether columns whose meaning is unknown are left out. Otherwise the file is refused.
+    pub ignores_unknown: bool,
 }
 
 /// Reads all rows. Each rule comes with its line.

@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 use jiff::civil::Time;
 
 use super::days;
+use super::spelling::{UNTIL, without_from};
 use crate::when::parse_time;
 
 /// A longer cell cannot be a time.
@@ -183,7 +184,7 @@ impl TypedTime {
             "a" | "p" if !digits.contains(':') => return None,
             "am" | "a.m." | "a.m" | "a" => "am",
             "pm" | "p.m." | "p.m" | "p" => "pm",
-            "" | "h" | "hrs" | "uhr" => "",
+            "" | "h" | "h." | "hs" | "hs." | "hrs" | "hrs." | "uhr" => "",
             _ => return None,
         };
         let mut digits = digits.replace(['h', '：'], ":");
@@ -226,8 +227,15 @@ fn span(text: &str) -> Option<(TypedTime, Option<TypedTime>)> {
     if gaps.any(|(left, right)| left.ends_with(is_digit) && right[1..].starts_with(is_digit)) {
         return None;
     }
-    let text = text.replace(" to ", "-").replace(' ', "");
-    let Some((start, end)) = text.split_once(days::DASHES) else {
+    let mut text = text.replace(" to ", "-").replace(days::DASHES, "-");
+    // The Spanish "a" is also short for AM, so a time has to follow.
+    if let Some((start, end)) = UNTIL.iter().find_map(|word| text.split_once(word))
+        && end.starts_with(is_digit)
+    {
+        text = format!("{start}-{end}");
+    }
+    let text = without_from(&text).replace(' ', "");
+    let Some((start, end)) = text.split_once('-') else {
         return Some((TypedTime::parse(&text, None)?, None));
     };
     let end = TypedTime::parse(end, None)?;

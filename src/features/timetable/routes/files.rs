@@ -136,6 +136,7 @@ fn compare_sheet(
         days: given.days.clone(),
         sound: given.announce.clone(),
         rooms: given.room.clone(),
+        ignores_unknown: given.ignore_unknown,
     };
     let mut sheet = spreadsheet::read(file, as_text, &defaults)?;
     let is_coming = |name: &str| given.new_sound.iter().any(|new| is_same_name(new, name));
@@ -171,6 +172,7 @@ fn compare_sheet(
         },
         added_rules: added.into_iter().map(without_id).collect(),
         removed_rules: removed.into_iter().map(report::Rule::new).collect(),
+        unknown_columns: sheet.unknown_columns,
     };
     Ok((rules, import))
 }
@@ -278,6 +280,7 @@ impl Parameters {
             zone: self.one("zone")?,
             replace: self.is_on("replace"),
             replace_types: self.is_on("replace_types"),
+            ignore_unknown: self.is_on("ignore_unknown"),
             dry_run: self.is_on("dry_run"),
             new_sound: self.filled("new_sound").collect(),
         })

@@ -34,6 +34,7 @@ pub(super) const INPUTS: List = &[
         "*?dry_run schedule/import?new_sound",
         "they are for previews",
     ),
+    ("schedule/import?ignore_unknown", "it only skips columns"),
     ("enqueue?*", "the queue is not backed up"),
     (
         "playlists/*?album playlists/*?artist playlists/*?find playlists/*?folder playlists/*?genre playlists/*?queue playlists/*?songs playlists/*?station playlists/*?year",

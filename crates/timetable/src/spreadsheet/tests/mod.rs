@@ -1,5 +1,6 @@
 //! Tests of spreadsheets: files as people write them, files that are refused, and exports.
 
+mod languages;
 mod memory;
 mod remedies;
 mod workbooks;
@@ -452,6 +453,7 @@ fn defaults_apply_only_where_a_row_leaves_them_open() {
         days: Some("sports mon-thu".into()),
         sound: Some("gong.mp3".into()),
         rooms: vec!["Hall".into()],
+        ignores_unknown: false,
     };
     let text = b"time,days,sound,rooms\n8:00,,,\n9:00,fri,chime,Gym; Yard\n10:00,2027-03-01,,all";
     let sheet = read(text, utf_8, &defaults).unwrap();
