@@ -102,7 +102,7 @@ async function poll() {
   const { path } = request;
   if (document.hidden || state.lock || showsOwnStation() || !shownStation() || polled === path) return;
   polled = path;
-  const queue = await call(request).then(received, error => (error.status === 404 ? { ...EMPTY_QUEUE } : state.otherQueue));
+  const queue = await call(request).then(received, error => (error.status === 404 ? { ...EMPTY_QUEUE, at: now() } : state.otherQueue));
   if (polled !== path) return;
   polled = '';
   update({ otherQueue: queue });

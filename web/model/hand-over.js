@@ -2,9 +2,11 @@
 //
 // Released pages read and write the start of this format: `#instead,UNSENT,here=MS,key=PASSWORD`. The QR code has only `#key=PASSWORD`.
 
+import { t } from './language.js';
 import { password, setPassword } from './signing.js';
 import { choiceOf, shownStation } from './stations.js';
 import { choose, notify, state, update } from './store.js';
+import { withNote } from './text.js';
 
 /**
  * Replaces this page with that of another node, because its own is gone.
@@ -39,7 +41,11 @@ export function takeHandOver() {
   if (key) setPassword(key);
   if (station !== null) choose({ station, room: room ?? '' });
   update({ earlierMs: Number(here ?? state.earlierMs) || 0 });
-  const lost = Number(unsent) > 0 ? ` Files not added yet: ${Number(unsent)}. Choose them again.` : '';
-  if (sign === 'instead') notify(`The computer that served this page went offline. Switched to another one.${lost}`);
-  return { wasListening: here !== null };
+  return { wasListening: here !== null, isFailover: sign === 'instead', unsent: Number(unsent) || 0 };
+}
+
+/** @param {number} unsent How many uploads were lost. */
+export function reportFailover(unsent) {
+  const lost = unsent > 0 ? t('Files not added yet: {count}. Choose them again.', { count: unsent }) : '';
+  notify(withNote(t('The computer that served this page went offline. Switched to another one.'), lost));
 }

@@ -1,39 +1,71 @@
-// Opening hours: which stations have them, and whether they are running now.
+// Opening hours, as the site reports them, and the way back to their music. An older node reports none.
 
-/** @import { ScheduleJson } from './timetable/types.js' */
+/** @import { Action } from './store.js' */
+/** @import { Room } from './types.js' */
 
-import { call } from './node.js';
-import { get } from './requests.js';
-import { state } from './store.js';
-import { isSameName } from './text.js';
-
-/**
- * A station that has no rule for its music is neither open nor closed.
- * @typedef {'open' | 'closed' | 'none'} Hours
- */
+import { command } from './commands.js';
+import { post } from './requests.js';
+import { tune } from './rooms.js';
+import { findStation, roomsLabel, roomsOn } from './stations.js';
+import { notify } from './store.js';
 
 /**
- * Resolves to a function that gives the hours of a station.
- * @returns {Promise<(station: string | null) => Hours>}
+ * The hours that apply to music chosen for a station: its own, and those of the rooms that will go back from it.
+ * @param {string | null} station
+ * @param {Room[]} moved The rooms that are about to move there.
+ * @param {boolean} isLasting Whether they move for good.
+ * @returns {'open' | 'closed' | 'none'}
  */
-export async function readHours() {
-  // A span that is running ends today or tomorrow.
-  const schedule = state.site.timetable?.rules ? await call(get('schedule', { days: 2 })).catch(() => null) : null;
-  return station => (schedule ? hoursOf(schedule, station) : 'none');
+export function hoursFor(station, moved = [], isLasting = false) {
+  const away = visitorsOf(station).filter(room => !moved.some(({ id }) => id === room.id));
+  const all = [findStation(station)?.hours, ...[...away, ...(isLasting ? [] : moved)].map(hoursAtHome)];
+  if (all.some(hours => hours?.rule)) return 'open';
+  return all.some(Boolean) ? 'closed' : 'none';
 }
 
 /**
- * @param {ScheduleJson} schedule
+ * The rooms that have moved to a station temporarily.
  * @param {string | null} station
- * @returns {Hours}
  */
-function hoursOf({ rules, days, clock }, station) {
-  const ids = rules.filter(rule => rule.enabled && rule.play !== null && isSameName(rule.station, station)).map(rule => rule.id);
-  if (!ids.length) return 'none';
-  const events = days.flatMap(day => day.events).filter(event => ids.includes(event.rule));
-  const coming = events.filter(event => Date.parse(event.at) > clock.unix_ms);
-  const isInSpan = ids.some(id => coming.find(event => event.rule === id)?.edge === 'end');
-  // A rule with a single time has no end.
-  const hasStarted = events[events.length - coming.length - 1]?.edge === 'start';
-  return isInSpan || hasStarted ? 'open' : 'closed';
+export const visitorsOf = station => roomsOn(station).filter(room => room.temporary && room.home !== undefined);
+
+/**
+ * What brings the usual music back to a station's rooms; null if they have it, or there is none.
+ * @param {string | null} station
+ * @param {boolean} isIdle The station has no current song.
+ * @returns {Action | null}
+ */
+export function wayBack(station, isIdle) {
+  const { rule, music, playing } = findStation(station)?.hours ?? {};
+  if (rule && (!playing || isIdle)) {
+    const run = async () => {
+      if (await command(post('schedule/try', { rule, keep_wishes: true }), { lane: 'play' })) notify(`Going back to ${music}`);
+    };
+    return { label: `Back to ${music}`, run };
+  }
+  const rooms = visitorsOf(station);
+  if (!rooms.length) return null;
+  const [usual, ...others] = new Set(rooms.map(hoursAtHome).map(hours => hours?.playing && hours.music));
+  return { label: usual && !others.length ? `Back to ${usual}` : `Move ${roomsLabel(rooms)} back`, run: () => sendHome(rooms) };
+}
+
+/** @param {Room[]} rooms */
+async function sendHome(rooms) {
+  const results = await Promise.all(rooms.map(room => tune(room, homeOf(room), true)));
+  if (results.every(Boolean)) notify(`Moved ${roomsLabel(rooms)} back`);
+}
+
+/**
+ * The station to which a room returns from a temporary move. It is empty for the unnamed one, and null for off.
+ * @param {Room} room
+ */
+function homeOf({ temporary, home, off, station }) {
+  if (temporary) return home === '-' ? '' : (home ?? null);
+  return off ? null : (station ?? '');
+}
+
+/** @param {Room} room */
+function hoursAtHome(room) {
+  const home = homeOf(room);
+  return home === null ? null : findStation(home)?.hours;
 }

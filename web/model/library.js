@@ -1,15 +1,16 @@
 // Adding to the queue from the library, and editing playlists and radios.
 
 /** @import { ApiRequest, CommandRoute } from './request-types.js' */
-/** @import { Choice, LibraryChoice, Song } from './types.js' */
+/** @import { Choice, LibraryChoice, Radio, Song } from './types.js' */
 
 import { command } from './commands.js';
+import { hoursFor } from './hours.js';
 import { call } from './node.js';
 import { upcoming } from './queue.js';
 import { get, post } from './requests.js';
 import { queueTopic, shownStation, showsOwnStation, stationLabel, toStation, usedStations } from './stations.js';
 import { notify } from './store.js';
-import { count, titleOf } from './text.js';
+import { count, isSameName, titleOf } from './text.js';
 
 /** The most songs of another station's queue that are saved as a playlist. */
 const MOST_SAVED = 1000;
@@ -23,7 +24,8 @@ const MOST_SAVED = 1000;
 export async function enqueue(choice, name, when) {
   const where = usedStations().length > 1 ? ` in ${stationLabel(shownStation()?.name ?? null)}` : '';
   notify(`Adding “${name}”…`);
-  const response = await command(toStation(post('enqueue', { ...choice, when })), { topic: queueTopic() });
+  const interlude = hoursFor(shownStation()?.name ?? null) === 'open' || undefined;
+  const response = await command(toStation(post('enqueue', { ...choice, when, interlude })), { topic: queueTopic() });
   if (!response) return;
   const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
   const message = when === 'next' ? `${what} plays next` : `Added ${what} to the queue`;
@@ -106,10 +108,19 @@ export const saveRadio = (name, address) => edit(post('radios/save', { name, add
 export const deleteRadio = (name, address) => edit(post('radios/delete', { name }), `Deleted “${name}”`, () => saveRadio(name, address));
 
 /**
- * Saves a radio under another name.
+ * Saves the edited fields of a radio's form. Somebody else may have changed the others since it was opened.
+ * @param {Radio} shown
  * @param {string} name
- * @param {string} newName
  * @param {string} address
  */
-export const renameRadio = async (name, newName, address) =>
-  (await saveRadio(newName, address)) && Boolean(await command(post('radios/delete', { name })));
+export async function changeRadio(shown, name, address) {
+  if (name === shown.name && address === shown.address) return true;
+  const current = (await call(get('radios'))).radios.find(radio => isSameName(radio.name, shown.name));
+  if (!current) throw new Error(`Somebody has renamed or deleted “${shown.name}”. Close this form, and check the list.`);
+  const isSaved = await saveRadio(
+    name === shown.name ? current.name : name,
+    address === shown.address ? (current.address ?? address) : address,
+  );
+  if (!isSaved || isSameName(name, shown.name)) return isSaved;
+  return Boolean(await command(post('radios/delete', { name: shown.name })));
+}

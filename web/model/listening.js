@@ -4,6 +4,7 @@
 
 import { now, remember, sleep } from './browser.js';
 import { handOver } from './hand-over.js';
+import { t } from './language.js';
 import { fetchOnce, findNode, isVisiting, nodeOrigin, PROBE_MS, Refusal } from './node.js';
 import { Player, RATE } from './player.js';
 import { get, withUniqueUrl } from './requests.js';
@@ -44,7 +45,7 @@ export async function startListening() {
   if (session !== own) return decoder?.free();
   if (!decoder) {
     stopListening();
-    return notify(`This browser cannot play in sync. To listen in any media player, open ${nodeOrigin()}/stream.opus`);
+    return notify(t('This browser cannot play in sync. To listen in any media player, open {url}', { url: `${nodeOrigin()}/stream.opus` }));
   }
   repeat(
     own,

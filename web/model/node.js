@@ -7,10 +7,11 @@
 /** @import { ApiRequest, JsonRoute, ResponseOf, Route } from './request-types.js' */
 
 import { sleep } from './browser.js';
-import { handOver } from './hand-over.js';
+import { handOver, reportFailover } from './hand-over.js';
+import { refusalText, t } from './language.js';
 import { get } from './requests.js';
 import { password, sign } from './signing.js';
-import { notify, state, update } from './store.js';
+import { state, update } from './store.js';
 
 /** @typedef {{ origin: string, id?: string }} Node `id` is set while the page is a visitor. */
 
@@ -91,11 +92,8 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return response;
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
-  const reason = await response.json().then(
-    ({ error }) => error,
-    () => null,
-  );
-  throw new Refusal(response.status, reason ?? `the request failed (HTTP ${response.status})`);
+  const { code, error } = (await response.json().catch(() => null)) ?? {};
+  throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`));
 }
 
 /**
@@ -113,7 +111,7 @@ export async function call(request) {
       await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
     }
   }
-  throw new Refusal(503, 'no computer responded. Try again.');
+  throw new Refusal(503, t('No computer responded. Try again.'));
 }
 
 /** Checks that the node is still there, and otherwise switches to another one. Resolves once a node answers. */
@@ -127,22 +125,21 @@ export function findNode() {
 }
 
 async function failOver() {
-  const name = state.peers.find(peer => peer.is_here)?.name ?? location.host;
+  const name = state.site.name ?? state.peers.find(peer => peer.is_here)?.name ?? location.host;
   const peers = state.peers.flatMap(({ page, id, is_here }) => (page && !is_here ? { origin: new URL(page).origin, id } : []));
   const elsewhere = otherPages().map(page => ({ origin: new URL(page).origin }));
-  const hope = peers.length ? 'The music keeps playing. Looking for another computer…' : 'Waiting for it to come back…';
   while (!(await firstOf([current], isVisiting() ? admitsVisit : answers))) {
-    update({ outage: `${name} is not responding. ${hope}` });
     const host = state.listening?.isRunning && (await firstOf(peers, admitsVisit));
     if (host) {
       current = host;
-      return notify(`${name} went offline. Switched to another computer.`);
+      return reportFailover(0);
     }
     const other = (await firstOf(peers, answers)) ?? (await firstOf(isVisiting() ? [current, ...elsewhere] : elsewhere, answers));
     if (other) {
       handOver(other.origin);
       await new Promise(() => {});
     }
+    update({ outage: t('Cannot reach {name}. Is this device on its Wi-Fi?', { name }) });
     await sleep(1000);
   }
 }

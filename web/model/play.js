@@ -4,11 +4,11 @@
 // rooms have left.
 
 /** @import { BodyOf } from './request-types.js' */
-/** @import { Choice, QueueJson, Room } from './types.js' */
+/** @import { Choice, Room } from './types.js' */
 
 import { command, expected } from './commands.js';
 import { chooseStation } from './events.js';
-import { readHours } from './hours.js';
+import { hoursFor } from './hours.js';
 import { undo } from './queue.js';
 import { post } from './requests.js';
 import { lastingNote, sendBack, tune } from './rooms.js';
@@ -48,11 +48,13 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   // The page may be showing another station's queue, or none yet.
   const before = isNew ? null : await readCurrent(station);
   const old = before?.songs.find(song => song.state === 'playing');
+  const hours = hoursFor(target, moved, isLasting);
+  const interlude = hours === 'open' || undefined;
+  // Opening hours leave the queue on repeat, and after closing time nothing would end the new music before the morning.
+  const repeat = interlude ? undefined : hours === 'none' && before?.repeat === 'all';
   /** @type {BodyOf<'enqueue'>} */
-  const placement = keepsQueue
-    ? { when: 'now' }
-    : { when: 'replace', keep_wishes: true, repeat: await shouldRepeat(target, before, moved, isLasting) };
-  const enqueue = post('enqueue', { ...choice, ...placement, shuffle, start_at: startAt });
+  const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat };
+  const enqueue = post('enqueue', { ...choice, ...placement, interlude, shuffle, start_at: startAt });
   const added = await command(toStation(enqueue, station), { lane: 'play' });
   if (!added) return;
 
@@ -68,7 +70,8 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   };
   const notes = [
     added.skipped > 0 && `Left out ${count(added.skipped, 'unavailable song')}.`,
-    'songs' in choice && !old && moved.length > 0 && `${roomsLabel(moved)} will be silent after this song.`,
+    interlude && !('radio' in choice) && !(keepsQueue && old) && 'The usual music follows.',
+    !interlude && 'songs' in choice && !old && moved.length > 0 && `${roomsLabel(moved)} will be silent after this song.`,
     !isLasting && (await lastingNote(moved)),
   ];
   // If the first new song cannot be read, the next one plays.
@@ -77,22 +80,6 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
     undo: isUndoable || moved.length ? { label: 'Undo', run } : undefined,
     giveUp: () => recall(moved, target),
   });
-}
-
-/**
- * Whether the new music plays on repeat. During opening hours, that spares a café the silence after the album, and closing time ends it.
- * The queue is still on repeat after that, but then nothing would end the music before the morning.
- * @param {string | null} target
- * @param {QueueJson | null} queue That of the target.
- * @param {Room[]} moved
- * @param {boolean} isLasting
- */
-async function shouldRepeat(target, queue, moved, isLasting) {
-  const hoursOf = await readHours();
-  if (hoursOf(target) !== 'none' || !moved.length) return queue?.repeat === 'all' && hoursOf(target) !== 'closed';
-  // Only the rooms' return ends this music.
-  // The site does not report the home of a room that is away already, which is usually the unnamed station.
-  return !isLasting && moved.every(room => (room.temporary ? hoursOf(null) === 'open' : !room.off && hoursOf(room.station) === 'open'));
 }
 
 /**

@@ -5,8 +5,44 @@
 
 import { fetchOnce, Refusal } from './node.js';
 import { postEmpty } from './requests.js';
+import { usedStations } from './stations.js';
 import { notify, state } from './store.js';
 import { isSameName } from './text.js';
+
+const OF_LIBRARY = ['folder_unavailable', 'files_left_out', 'playlist_incomplete'];
+const OF_TIMETABLE = [
+  'music_cannot_start',
+  'clock_untrusted',
+  'clock_wrong',
+  'cannot_ring',
+  'bell_rang_early',
+  'rule_unheard',
+  'alarm_held',
+];
+/** The part of a remedy that names a command, or sends the reader to the web page. */
+const COMMAND = /( [io]n the web page('s settings)?,? or|, probably)? with lanradio [^,;.]*|[;.] lanradio library shows the paths/gi;
+
+/** @param {Problem} problem That of an older node has no level. */
+export const isUrgent = ({ level, code }) => (level ? level === 'urgent' : !OF_LIBRARY.includes(code));
+
+/**
+ * The tab that lists a note; null if it appears beside its room or station.
+ * @param {Problem} problem
+ */
+export function tabOf(problem) {
+  const { code, room, station } = problem;
+  if (OF_LIBRARY.includes(code)) return 'library';
+  if (OF_TIMETABLE.includes(code)) return 'timetable';
+  if (room === null && station === null) return 'settings';
+  const onCards = [...state.site.rooms.flatMap(problemsOfRoom), ...usedStations().flatMap(({ name }) => problemsOfStation(name))];
+  return onCards.includes(problem) ? null : 'rooms';
+}
+
+/**
+ * A remedy as it reads beside its button. The nodes word it for a terminal too.
+ * @param {string} remedy
+ */
+export const withoutCommand = remedy => remedy.replace(COMMAND, '');
 
 /** @param {Room} room */
 export const problemsOfRoom = room => state.site.problems.filter(problem => problem.room === room.name);

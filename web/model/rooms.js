@@ -16,6 +16,9 @@ import { withNote } from './text.js';
  */
 /** @typedef {{ percent?: number, muted?: boolean }} Level */
 
+/** The volume for a room that was at 0 %: it can be heard, and startles nobody. */
+const AUDIBLE_PERCENT = 50;
+
 /** @param {Room} room */
 export const offlineSpeakers = room => room.speakers.filter(speaker => speaker.resident && !speaker.online);
 
@@ -109,6 +112,13 @@ export function volumeOfRoom(room) {
   };
 }
 
+/** @param {Room} room It is muted, or at 0 %. */
+export function makeAudible(room) {
+  const { percent, setMuted, setPercent } = volumeOfRoom(room);
+  if (!percent) setPercent(AUDIBLE_PERCENT);
+  setMuted(false);
+}
+
 /** @typedef {Site & { levels?: Record<string, Level> }} SiteWithLevels `levels` has pending changes. */
 
 /**
@@ -146,5 +156,14 @@ export function volumeOfStation(site, station) {
     if (muted) send({ muted: false });
     send({ percent });
   };
-  return { name: 'All rooms', lane, percent, limit: limitOf(roomsOf(site)), muted, setPercent, setMuted: muted => send({ muted }) };
+  const isEveryRoom = site.rooms.every(room => isOn(room, station.name));
+  return {
+    name: isEveryRoom ? 'All rooms' : roomsLabel(roomsOf(site)),
+    lane,
+    percent,
+    limit: limitOf(roomsOf(site)),
+    muted,
+    setPercent,
+    setMuted: muted => send({ muted }),
+  };
 }

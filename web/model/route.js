@@ -30,6 +30,20 @@ export function goBack() {
   else history.back();
 }
 
+/** Call this when a sheet opens. On the first view, it adds an entry to the history, or Back would leave the page. */
+export function guardSheet() {
+  if (!history.state?.isFirst || history.state.isGuard) return;
+  history.replaceState({ isFirst: true, isGuarded: true }, '');
+  history.pushState({ isFirst: true, isGuard: true }, '');
+}
+
+/** Handles Back from the entry of `guardSheet`, which does not change the address. */
+export function leaveGuard() {
+  if (!history.state?.isGuarded || linkTo(...parse(location.hash)) !== linkTo(...state.route)) return;
+  if (state.sheet) update({ sheet: null });
+  else history.back();
+}
+
 /** Shows the view that the address names. A view that the user comes back to gets its scroll position again. */
 export function followAddress() {
   // Back closes an open sheet, and leaves the view as it is. Only an address that has been shown before has a state.

@@ -5,6 +5,7 @@
 /** @import { ApiRequest, StationRoute } from './request-types.js' */
 /** @import { Room, Site, Station } from './types.js' */
 
+import { t } from './language.js';
 import { withStation } from './requests.js';
 import { EMPTY_SITE, state } from './store.js';
 import { isSameName } from './text.js';
@@ -13,7 +14,7 @@ import { isSameName } from './text.js';
 const MOST_NAMED = 3;
 
 /** @param {string | null} name */
-export const stationName = name => name || 'Main';
+export const stationName = name => name || t('Main');
 
 /** @param {string | null} name */
 export const findStation = name => state.site.stations.find(station => isSameName(station.name, name));
@@ -36,7 +37,9 @@ export const roomsOn = (station, site = state.site) => site.rooms.filter(room =>
  */
 export function roomsLabel(rooms) {
   const names = rooms.map(room => room.name);
-  return (names.length > MOST_NAMED ? [...names.slice(0, MOST_NAMED - 1), `${names.length - MOST_NAMED + 1} more`] : names).join(' + ');
+  return (
+    names.length > MOST_NAMED ? [...names.slice(0, MOST_NAMED - 1), t('{count} more', { count: names.length - MOST_NAMED + 1 })] : names
+  ).join(' + ');
 }
 
 /**
@@ -44,7 +47,8 @@ export function roomsLabel(rooms) {
  * @param {string | null} name
  * @param {Site} site
  */
-export const stationLabel = (name, site = state.site) => roomsLabel(roomsOn(name, site)) || `${stationName(name)} (no room)`;
+export const stationLabel = (name, site = state.site) =>
+  roomsLabel(roomsOn(name, site)) || t('{name} (no room)', { name: stationName(name) });
 
 /**
  * The stations that have a room or are on air.

@@ -1,5 +1,20 @@
 // Formatting of times, numbers and lists.
 
+import { locale, t } from './language.js';
+
+const DAY_MS = 86400000;
+
+/**
+ * A time as the site's clocks show it, with its date unless it is within 24 hours.
+ * @param {string} time RFC 3339, with the site's offset.
+ */
+export function siteTime(time) {
+  /** @type {Intl.DateTimeFormatOptions} */
+  const date = { weekday: 'short', day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' };
+  const isSoon = Date.parse(time) - Date.now() < DAY_MS;
+  return new Date(`${time.slice(0, 19)}Z`).toLocaleString(locale(), { ...(isSoon ? { timeStyle: 'short' } : date), timeZone: 'UTC' });
+}
+
 /** @param {number} ms */
 export function duration(ms) {
   const seconds = Math.floor(ms / 1000);
@@ -9,7 +24,10 @@ export function duration(ms) {
 }
 
 /** @param {number} number */
-export const digits = number => number.toLocaleString('en');
+export const digits = number => number.toLocaleString(locale());
+
+/** @param {number} count */
+export const songCount = count => t('{count} songs', { count });
 
 /**
  * "1 song" or "1,200 songs".
@@ -38,7 +56,7 @@ export const dotted = (...parts) => parts.filter(Boolean).join(' · ');
 export const withNote = (message, note) => (note ? `${message.replace(/\.$/, '')}. ${note}` : message);
 
 /** @param {{ title?: string | null }} song */
-export const titleOf = song => song.title || 'Untitled';
+export const titleOf = song => song.title || t('Untitled');
 
 /**
  * Names of stations, playlists and radios ignore case. The unnamed station is null or empty.

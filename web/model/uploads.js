@@ -1,12 +1,14 @@
 // Uploads of music files to the node, one at a time: into the queue of its own station, or only into its library.
 
+/** @import { ErrorBody } from './api.js' */
 /** @import { KeyOfAny, ResponseOf } from './request-types.js' */
 /** @import { Upload } from './store.js' */
 
 import { randomId } from './browser.js';
+import { refusalText, t } from './language.js';
 import { findNode, isVisiting, urlOf } from './node.js';
 import { postFile } from './requests.js';
-import { state, update } from './store.js';
+import { isGuest, state, update } from './store.js';
 import { duration } from './text.js';
 
 /**
@@ -15,7 +17,15 @@ import { duration } from './text.js';
  */
 export function addFiles(files, isQueued) {
   /** @type {Upload[]} */
-  const added = files.map(file => ({ id: randomId(), file, title: file.name, isQueued, stage: 'waiting', note: 'waiting', share: null }));
+  const added = files.map(file => ({
+    id: randomId(),
+    file,
+    title: file.name,
+    isQueued,
+    stage: 'waiting',
+    note: t('waiting'),
+    share: null,
+  }));
   update({ uploads: [...state.uploads.filter(({ stage }) => stage !== 'done'), ...added] });
   sendNext();
 }
@@ -29,7 +39,7 @@ export async function addDropped(dropped, isQueued) {
 }
 
 /** @param {Upload} upload */
-export const retry = upload => change(upload, { stage: 'waiting', note: 'waiting' });
+export const retry = upload => change(upload, { stage: 'waiting', note: t('waiting') });
 
 /** @param {Upload} upload */
 export function dismiss(upload) {
@@ -53,10 +63,10 @@ async function sendNext() {
   if (!upload || state.uploads.some(({ stage }) => stage === 'sending' || stage === 'added')) return;
   // Unlike fetch, this reports progress.
   const request = new XMLHttpRequest();
-  change(upload, { stage: 'sending', note: 'uploading…', share: null, request });
+  change(upload, { stage: 'sending', note: t('uploading…'), share: null, request });
   const fail = async () => {
     await findNode();
-    change(upload, { stage: 'failed', note: 'The connection was lost.' });
+    change(upload, { stage: 'failed', note: t('The connection was lost.') });
   };
   const route = upload.isQueued ? 'songs' : 'library/uploads/add';
   const url = await urlOf(postFile(route, upload.file, { name: upload.file.name })).catch(fail);
@@ -68,7 +78,7 @@ async function sendNext() {
         upload,
         loaded < total
           ? { share: loaded / total, note: `${Math.floor((loaded / total) * 100)} %` }
-          : { share: null, note: 'uploaded; processing…' },
+          : { share: null, note: t('uploaded; processing…') },
       );
   }
   request.onprogress = () => readResponse(upload, request.responseText.replace(/[^\n]*$/, ''));
@@ -85,21 +95,22 @@ async function sendNext() {
  * @param {number} [status] Given once the response is complete.
  */
 function readResponse(upload, text, status) {
-  const { id, title, duration_ms: length, safe_on: others, warning, error } = merged(text);
+  const { id, title, duration_ms: length, safe_on: others, warning, error, code } = merged(text);
   if (!upload.isQueued && status === 200 && !error) return change(upload, { stage: 'done', note: 'in the library' });
-  if (error || (status && !id)) return change(upload, { stage: 'failed', note: error ?? `The upload was rejected (HTTP ${status}).` });
+  if (error || (status && !id))
+    return change(upload, { stage: 'failed', note: refusalText(code, error ?? `The upload was rejected (HTTP ${status}).`) });
   if (!id || !upload.isQueued) return;
   const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
   const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
   change(upload, {
     stage: status ? 'done' : 'added',
     title,
-    note: `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}`,
+    note: isGuest() ? t('in the queue') : `${length ? `${duration(length)}, ` : ''}in the queue; ${safety}${warning ? `; ${warning}` : ''}`,
   });
 }
 
 /**
- * @typedef {ResponseOf<'songs' | 'library/uploads/add'>} Line
+ * @typedef {ResponseOf<'songs' | 'library/uploads/add'> | ErrorBody} Line
  * @typedef {{ [Field in KeyOfAny<Line>]?: Extract<Line, Record<Field, unknown>>[Field] }} MergedLines
  */
 

@@ -4,6 +4,7 @@
 
 import { recallJson, remember } from './browser.js';
 import { command } from './commands.js';
+import { t } from './language.js';
 import { post } from './requests.js';
 import { queueTopic, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
@@ -29,13 +30,13 @@ export const isOwnWish = song => song.wish && song.state === 'waiting' && tags.i
  */
 export async function wish(choice, name) {
   const station = shownStation();
-  notify(`Adding “${name}”…`);
+  notify(t('Adding “{name}”…', { name }));
   const response = await command(toStation(post('enqueue', { ...choice, when: 'wish' }), station), { topic: queueTopic() });
   const song = response?.first;
   if (!song) return;
   tags = [...new Set([...tags, tagOf(song)])].slice(-MOST_TAGS);
   remember('wishes', JSON.stringify(tags));
-  notify(`Your wish “${name}” is in the queue`, { label: 'Undo', run: () => withdraw(song, name, station) });
+  notify(t('Your wish “{name}” is in the queue', { name }), { label: t('Undo'), run: () => withdraw(song, name, station) });
 }
 
 /**
@@ -43,5 +44,6 @@ export async function wish(choice, name) {
  * @param {string} name
  */
 export async function withdraw(song, name, station = shownStation()) {
-  if (await command(toStation(post('withdraw', { song }), station), { topic: queueTopic() })) notify(`Withdrew your wish “${name}”`);
+  if (await command(toStation(post('withdraw', { song }), station), { topic: queueTopic() }))
+    notify(t('Withdrew your wish “{name}”', { name }));
 }

@@ -1,37 +1,57 @@
-// Opening hours.
+// Opening hours, and the way back to their music.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { readHours } from '../model/hours.js';
-import { fakeNode, partial, show } from './support/site.js';
+import { hoursFor, wayBack } from '../model/hours.js';
+import { enqueue } from '../model/library.js';
+import { fakeNode, room, show, station } from './support/site.js';
 
-/**
- * The hours of each station at `time`, if the Bar has one rule with these edges.
- * @param {string} time
- * @param {Record<string, string>} edges
- */
-function hoursAt(time, edges, enabled = true) {
-  const events = Object.entries(edges).map(([edge, at]) => ({ rule: 'a', edge, at: `2027-03-01T${at}:00Z` }));
-  const clock = { unix_ms: Date.parse(`2027-03-01T${time}:00Z`) };
-  show({ timetable: partial({ rules: 1 }) });
-  fakeNode({ rules: [{ id: 'a', enabled, play: '/', station: 'Bar' }], days: [{ events }], clock });
-  return readHours();
-}
+const OPEN = { rule: 'a1', music: 'Morning', playing: true, until: '2027-03-01T17:00:00+01:00' };
+const CLOSED = { rule: null, music: null, playing: false, until: null };
+const AWAY = room('Terrace', { station: 'Party', temporary: true, home: '-' });
 
-test('a station is open from the start until just before the end', async () => {
-  for (const [time, hours] of Object.entries({ '07:59': 'closed', '08:00': 'open', '17:59': 'open', '18:00': 'closed' })) {
-    const hoursOf = await hoursAt(time, { start: '08:00', end: '18:00' });
-    assert.equal(hoursOf('bar'), hours, time);
+test('a station is open, closed or without hours', () => {
+  show({ stations: [station(null, { hours: OPEN }), station('Bar', { hours: CLOSED }), station('Party', { hours: null })] });
+  assert.deepEqual(
+    [null, 'bar', 'Party', 'New'].map(name => hoursFor(name)),
+    ['open', 'closed', 'none', 'none'],
+  );
+});
+
+test('rooms bring their hours along, unless they were off or move for good', () => {
+  show({ stations: [station(null, { hours: OPEN })], rooms: [AWAY] });
+  assert.equal(hoursFor('Party'), 'open');
+  assert.equal(hoursFor('Party', [AWAY], true), 'none');
+  assert.equal(hoursFor('New', [AWAY]), 'open');
+  assert.equal(hoursFor('New', [room('Bar')]), 'open');
+  assert.equal(hoursFor('New', [room('Bar')], true), 'none');
+  assert.equal(hoursFor('New', [room('Bar', { off: true })]), 'none');
+});
+
+test('only a node that reports open hours is asked for an interlude', async () => {
+  const requests = fakeNode();
+  for (const hours of [OPEN, CLOSED, undefined]) {
+    show({ stations: [station(null, { hours })] });
+    await enqueue({ album: 'a' }, 'A', 'end');
   }
+  assert.deepEqual(
+    requests.map(([, body]) => 'interlude' in body),
+    [true, false, false],
+  );
 });
 
-test('a span from yesterday and a start without an end are open', async () => {
-  assert.equal((await hoursAt('01:00', { end: '02:00', start: '22:00' }))('Bar'), 'open');
-  assert.equal((await hoursAt('09:00', { start: '08:00' }))('Bar'), 'open');
-});
-
-test('a station without an enabled rule has no hours', async () => {
-  assert.equal((await hoursAt('09:00', { start: '08:00' }))(null), 'none');
-  assert.equal((await hoursAt('09:00', { start: '08:00' }, false))('Bar'), 'none');
+test('the way back starts the rule, or sends the rooms home', async () => {
+  const requests = fakeNode();
+  show({ stations: [station(null, { hours: OPEN })], rooms: [AWAY] });
+  assert.equal(wayBack(null, false), null);
+  assert.equal(wayBack('Party', false)?.label, 'Back to Morning');
+  await wayBack(null, true)?.run();
+  await wayBack('Party', false)?.run();
+  assert.deepEqual(requests, [
+    ['schedule/try', { rule: 'a1', keep_wishes: true }],
+    ['site/tune', { room: 'terrace', station: '', temporary_station: false, temporary: false }],
+  ]);
+  show({ stations: [station(null, { hours: CLOSED })], rooms: [AWAY] });
+  assert.equal(wayBack('Party', false)?.label, 'Move Terrace back');
 });

@@ -37,7 +37,7 @@ test('the next page gets the password, the room and the view, and hides the pass
   go('rooms');
   handOver('http://127.0.0.2:7777');
   setPassword('');
-  assert.deepEqual(takeHandOver(), { wasListening: false });
+  assert.deepEqual(takeHandOver(), { wasListening: false, isFailover: true, unsent: 0 });
   assert.equal(password, 'abcd');
   assert.deepEqual(state.chosen, { station: 'a,b', room: 'bar' });
   assert.equal(location.href, 'http://127.0.0.2:7777/#/rooms');

@@ -1,6 +1,7 @@
 // The banner that every tab shows while the emergency alarm is on.
 
 import { command } from '../model/commands.js';
+import { t } from '../model/language.js';
 import { post } from '../model/requests.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { html } from '../vendor.js';
@@ -18,5 +19,5 @@ export const askToClear = () =>
 export const alarmBanner = () =>
   state.site.timetable?.alarm &&
   html`<p id="alarm" class="note banner danger" role="alert">
-    <b>The emergency alarm is on.</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
+    <b>${t('The emergency alarm is on.')}</b>${isStaff() && button(null, 'End the alarm', askToClear, { 'aria-haspopup': 'dialog' })}
   </p>`;

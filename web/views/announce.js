@@ -2,6 +2,7 @@
 
 import { announce, stopAnnouncements } from '../model/announcements.js';
 import { expected } from '../model/commands.js';
+import { t } from '../model/language.js';
 import { stationLabel } from '../model/stations.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { html, useState } from '../vendor.js';
@@ -14,7 +15,9 @@ export function announcementBanner() {
   return (
     announcements > 0 &&
     html`<p class="note banner" role="status">
-      <span>${announcements > 1 ? `${announcements} announcements are playing or waiting.` : 'An announcement is playing.'}</span>
+      <span>${
+        announcements > 1 ? t('{count} announcements are playing or waiting.', { count: announcements }) : t('An announcement is playing.')
+      }</span>
       ${isStaff() && button(null, 'Stop', stop, { id: 'cancel', class: 'filled' })}
     </p>`
   );

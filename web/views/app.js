@@ -3,6 +3,7 @@
 /** @import { Icon } from './icons.js' */
 
 import { chooseStation, signIn } from '../model/events.js';
+import { language, t } from '../model/language.js';
 import { playingOf, shownQueue, togglePause } from '../model/queue.js';
 import { go, goBack, linkTo, replace } from '../model/route.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
@@ -12,23 +13,23 @@ import { addDropped } from '../model/uploads.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
 import { alarmBanner } from './alarm.js';
 import { announcementBanner } from './announce.js';
-import { Search } from './browse.js';
 import { icon } from './icons.js';
 import { settings, timetable } from './lazy.js';
 import { Library } from './library.js';
 import { button, iconButton, withValue } from './parts.js';
 import { MiniPlayer } from './player.js';
 import { Playing } from './playing.js';
-import { problemBanner } from './problems.js';
+import { problemBanner, tabNotes } from './problems.js';
 import { Rooms } from './rooms.js';
+import { Search } from './search-results.js';
 import { item, openSheet, Sheet, toast } from './sheet.js';
 
-/** @type {{ id: string, label: string, symbol: Icon, view: () => unknown, isOffered?: () => boolean }[]} */
-const TABS = [
-  { id: 'playing', label: 'Playing', symbol: 'song', view: Playing },
-  { id: 'library', label: 'Library', symbol: 'library', view: Library },
-  { id: 'rooms', label: 'Rooms', symbol: 'room', view: Rooms, isOffered: () => !isGuest() },
-  { id: 'timetable', label: 'Timetable', symbol: 'calendar', view: timetable.View },
+/** @type {() => { id: string, label: string, symbol: Icon, view: () => unknown, isOffered?: () => boolean }[]} */
+const allTabs = () => [
+  { id: 'playing', label: t('Playing'), symbol: 'song', view: Playing },
+  { id: 'library', label: t('Library'), symbol: 'library', view: Library },
+  { id: 'rooms', label: t('Rooms'), symbol: 'room', view: Rooms, isOffered: () => !isGuest() },
+  { id: 'timetable', label: 'Timetable', symbol: 'calendar', view: timetable.View, isOffered: () => !isGuest() },
   { id: 'settings', label: 'Settings', symbol: 'settings', view: settings.View, isOffered: isStaff },
 ];
 
@@ -43,34 +44,37 @@ function Lock() {
     field.current.value = '';
   };
   return html`<main class="lock"><form id="lock" class="card" onSubmit=${onSubmit}>
-    <h1>Enter the password</h1>
-    <p>
+    <h1>${t('Enter the password')}</h1>
+    <p>${t('Only staff have the password.')}</p>
+    <p lang="en">
       On one of the building's computers, run <code>sudo lanradio qr</code> for a QR code to scan, or <code>sudo lanradio key page
     </code> for the password.
       If you started lanradio by hand, leave out <code>sudo</code>.</p>
-    <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder="Password"
-      aria-label="Web page password" required />
+    <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder=${t('Password')}
+      aria-label=${t('Password')} required />
     ${
       state.lock === 'wrong' &&
-      html`<p id="wrong" class="note" role="alert">
+      html`<p id="wrong" lang="en" class="note" role="alert">
         The password is wrong or has changed. It has 16 letters and digits, and is not the six-word passphrase that the computers use.
       </p>`
     }
-    <button class="pill filled">Open</button>
-    ${state.role && button(null, 'Continue without it', () => signIn(''), { class: 'plain' })}
+    <button class="pill filled">${t('Open')}</button>
+    ${state.role && button(null, t('Continue without it'), () => signIn(''), { class: 'plain' })}
   </form></main>`;
 }
 
 const openStations = () =>
-  openSheet('Rooms', 'Choose the rooms to show and to add music to.', () =>
+  openSheet(t('Rooms'), t('Choose the rooms to show and to add music to.'), () =>
     usedStations().map(station => {
-      const label = dotted(stationLabel(station.name), station.on_air ? station.title : 'nothing is playing');
+      const label = dotted(stationLabel(station.name), station.on_air ? station.title : t('Nothing is playing'));
       return item(station === shownStation() ? 'check' : 'room', label, () => chooseStation(station.name));
     }),
   );
 
+const isSubview = () => Boolean((state.route[0] === 'library' && state.route[2]) || (state.route[0] === 'settings' && state.route[1]));
+
 function topBar() {
-  const [place, text = '', name] = state.route;
+  const [place, text = ''] = state.route;
   const isSearching = place === 'search';
   const rooms = stationLabel(shownStation()?.name ?? null);
   const hasOthers = usedStations().some(station => station !== shownStation());
@@ -80,17 +84,15 @@ function topBar() {
     focusMain();
   };
   return html`<header id="top">
-    ${
-      (isSearching || (place === 'library' && name) || (place === 'settings' && text)) && iconButton('back', 'Back', goBack, { id: 'back' })
-    }
+    ${(isSearching || isSubview()) && iconButton('back', t('Back'), goBack, { id: 'back' })}
     <form role="search" onSubmit=${onSubmit}>
       ${icon('search')}
-      <input id="search" type="search" placeholder="Search music" aria-label="Search the library" autocomplete="off" autocapitalize="off"
-        spellcheck=${false}
+      <input id="search" type="search" placeholder=${t('Search music')} aria-label=${t('Search music')}
+        autocomplete="off" autocapitalize="off" spellcheck=${false}
         enterkeyhint="search" value=${isSearching ? text : ''}
         onInput=${withValue(text => (state.route[0] === 'search' ? replace : go)('search', text))} />
     </form>
-    ${hasOthers && button('room', rooms, openStations, { id: 'station', 'aria-label': `Rooms: ${rooms}`, 'aria-haspopup': 'dialog' })}
+    ${hasOthers && button('room', rooms, openStations, { id: 'station', 'aria-label': `${t('Rooms')}: ${rooms}`, 'aria-haspopup': 'dialog' })}
   </header>`;
 }
 
@@ -111,7 +113,7 @@ function DropZone() {
       addDropped(event.dataTransfer, linkTo(...state.route) !== linkTo('settings', 'music'));
     };
   }, []);
-  return isOver && html`<div class="drop">Drop music here to add it</div>`;
+  return isOver && html`<div class="drop">${t('Drop music here to add it')}</div>`;
 }
 
 /**
@@ -140,13 +142,16 @@ export function App() {
   }, [state.route, state.sheet]);
   // A page that plays stays open when its node is gone, and can load no modules after that.
   useEffect(() => {
-    if (state.listening) for (const tab of [timetable, settings]) tab.load();
-  }, [Boolean(state.listening)]);
+    if (state.listening && !isGuest()) for (const tab of [timetable, settings]) tab.load();
+  }, [Boolean(state.listening), state.role]);
+  useEffect(() => {
+    document.documentElement.lang = language();
+  }, [language()]);
   if (state.lock) return html`<${Lock} />`;
-  const tabs = TABS.filter(tab => state.role && (tab.isOffered?.() ?? true));
+  const tabs = allTabs().filter(tab => state.role && (tab.isOffered?.() ?? true));
   const current = state.route[0] === 'search' ? null : (tabs.find(tab => tab.id === state.route[0]) ?? tabs[0]);
   return html`${topBar()}
-    <nav id="tabs" aria-label="Tabs">
+    <nav id="tabs" aria-label=${t('Tabs')}>
       <span class="brand">${icon('radio')}<span>${state.site.name ?? 'lanradio'}</span></span>
       ${tabs.map(
         tab => html`<a href=${linkTo(tab.id)} aria-current=${tab === current ? 'page' : null}>${icon(tab.symbol)}${tab.label}</a>`,
@@ -159,9 +164,10 @@ export function App() {
         ${announcementBanner()}
       </div>
       ${problemBanner()}
-      ${state.role ? html`<${current?.view ?? Search} />` : html`<p class="hint pending">Loading…</p>`}
+      ${current && !isSubview() && tabNotes(current.id)}
+      ${state.role ? html`<${current?.view ?? Search} />` : html`<p class="hint pending">${t('Loading…')}</p>`}
     </main>
-    <${MiniPlayer} />
+    <${MiniPlayer} isHidden=${!state.role || current?.id === 'playing'} />
     ${toast()}
     <${Sheet} />
     <${DropZone} />`;

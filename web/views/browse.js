@@ -1,14 +1,15 @@
-// The views of the library's albums, artists, genres, years and folders, and of a search.
+// The views of the library's albums, artists, genres, years and folders.
 
 /** @import { ApiRequest, KeyOfAny, PagedRoute, ResponseOf } from '../model/request-types.js' */
 /** @import { Folder, Song, Year } from '../model/types.js' */
 
+import { t } from '../model/language.js';
 import { get } from '../model/requests.js';
 import { linkTo } from '../model/route.js';
 import { isGuest, state } from '../model/store.js';
-import { count, dotted } from '../model/text.js';
+import { dotted, songCount } from '../model/text.js';
 import { html } from '../vendor.js';
-import { albumGrid, artistList, choiceOf, genreList, groupCover, groupRow, songList, songRow } from './items.js';
+import { albumGrid, artistList, choiceOf, genreList, groupCover, groupRow, groupTitle, songList, songRow } from './items.js';
 import { useJson, useList } from './loading.js';
 import { cover, empty, row } from './parts.js';
 import { heading, menuButton } from './play-menu.js';
@@ -20,14 +21,16 @@ import { heading, menuButton } from './play-menu.js';
  * @param {ApiRequest<R>} request
  * @param {Field[]} fields
  */
-const useLibrary = (request, ...fields) => useList(request, fields, state.site.library.revision);
+export const useLibrary = (request, ...fields) => useList(request, fields, state.site.library.revision);
 
-const untagged = () => html`These songs have no such tags. You can find them
-  ${isGuest() ? ' with the search' : html` under <a href=${linkTo('library', 'folders')}>Folders</a>`}.`;
+const untagged = () =>
+  isGuest()
+    ? t('Use the search to find songs.')
+    : html`These songs have no such tags. You can find them under <a href=${linkTo('library', 'folders')}>Folders</a>.`;
 
 export function Albums() {
   const { list, footer } = useLibrary(get('library/albums'), 'albums');
-  return [list && (list.total ? albumGrid(list.albums) : empty('album', 'No albums', untagged())), footer];
+  return [list && (list.total ? albumGrid(list.albums) : empty('album', t('No albums'), untagged())), footer];
 }
 
 /** @param {{ name: string }} props `name` is the album's id. */
@@ -40,7 +43,7 @@ export function AlbumView({ name: id }) {
     html`<small class="track number">${hasDiscs && track ? `${disc ?? 1}.` : ''}${track}</small>`;
   const track = (/** @type {Song} */ song) =>
     songRow(song, { within: { album: id }, leading: number(song), details: song.artist === album.artist ? '' : song.artist });
-  const details = dotted(album.artist, album.date.slice(0, 4), count(album.songs, 'song'), !album.available && 'Unavailable');
+  const details = dotted(album.artist, album.date.slice(0, 4), songCount(album.songs), !album.available && t('Unavailable'));
   return [
     heading({
       choice: { album: id },
@@ -56,29 +59,29 @@ export function AlbumView({ name: id }) {
 
 export function Artists() {
   const { list, footer } = useLibrary(get('library/artists'), 'artists');
-  return [list && (list.total ? artistList(list.artists) : empty('artist', 'No artists', untagged())), footer];
+  return [list && (list.total ? artistList(list.artists) : empty('artist', t('No artists'), untagged())), footer];
 }
 
 export function Genres() {
   const { list, footer } = useLibrary(get('library/genres'), 'genres');
-  return [list && (list.total ? genreList(list.genres) : empty('song', 'No genres', untagged())), footer];
+  return [list && (list.total ? genreList(list.genres) : empty('song', t('No genres'), untagged())), footer];
 }
 
 /** Each decade, newest first, followed by its years. */
 export function Years() {
   const { value, error } = useJson(get('library/years', { limit: 1000 }), state.site.library.revision);
-  if (!value) return html`<p class=${error ? 'hint' : 'hint pending'}>${error || 'Loading…'}</p>`;
+  if (!value) return html`<p class=${error ? 'hint' : 'hint pending'}>${error || t('Loading…')}</p>`;
   /** @type {Year[]} */
   const years = [...value.years].reverse();
   const decadeOf = (/** @type {Year} */ { year }) => `${year - (year % 10)}s`;
   const section = (/** @type {string} */ name) => {
     const own = years.filter(year => decadeOf(year) === name);
-    return html`<h2>${name}</h2><ul class="columns">
+    return html`<h2>${groupTitle('year', name)}</h2><ul class="columns">
       ${groupRow('year', { name, songs: own.reduce((sum, { songs }) => sum + songs, 0) })}
       ${own.map(({ year, songs }) => groupRow('year', { name: String(year), songs }))}
     </ul>`;
   };
-  return years.length ? [...new Set(years.map(decadeOf))].map(section) : empty('calendar', 'No years', untagged());
+  return years.length ? [...new Set(years.map(decadeOf))].map(section) : empty('calendar', t('No years'), untagged());
 }
 
 /**
@@ -91,9 +94,9 @@ const groupView = kind =>
     const albums = useLibrary(get('library/albums', choice), 'albums');
     const { list, footer } = useLibrary(get('library/songs', choice), 'songs');
     return [
-      heading({ choice, name, details: list ? count(list.total, 'song') : '', art: groupCover(kind, name) }),
-      albums.list && albums.list.total > 0 && html`<h2>Albums</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
-      list && html`<h2>Songs</h2>${songList(list.songs, choice)}`,
+      heading({ choice, name: groupTitle(kind, name), details: list ? songCount(list.total) : '', art: groupCover(kind, name) }),
+      albums.list && albums.list.total > 0 && html`<h2>${t('Albums')}</h2>${albumGrid(albums.list.albums)}${albums.footer}`,
+      list && html`<h2>${t('Songs')}</h2>${songList(list.songs, choice)}`,
       footer,
     ];
   };
@@ -101,8 +104,8 @@ const groupView = kind =>
 export const [ArtistView, GenreView, YearView] = [groupView('artist'), groupView('genre'), groupView('year')];
 
 /** @param {Folder} folder */
-function folderRow({ name, path, songs }) {
-  const details = count(songs, 'song');
+export function folderRow({ name, path, songs }) {
+  const details = songCount(songs);
   const trailing = menuButton({ choice: { folder: path }, name, details });
   return row({ key: path, open: linkTo('library', 'folders', path), leading: cover('folder', name), title: name, details, trailing });
 }
@@ -122,39 +125,4 @@ export function FolderView({ name: path = '' }) {
     list && html`<ul class="columns">${list.folders.map(folderRow)}</ul>${songList(list.songs, { folder: path })}`,
     footer,
   ];
-}
-
-/** @param {{ text: string }} props */
-function Results({ text }) {
-  const { list, footer } = useLibrary(get('library/search', { q: text }), 'songs');
-  if (!list) return footer;
-  const { songs, albums = [], artists = [], genres = [] } = list;
-  const groups = albums.length + artists.length + genres.length;
-  if (!songs.length && !groups) {
-    return empty(
-      'search',
-      'No songs found',
-      state.site.library.scanning ? 'The library is still being scanned.' : 'Try fewer or shorter words.',
-    );
-  }
-  // The best songs come first, but the endless rest of them must not bury the other results.
-  const best = groups ? 5 : Infinity;
-  return [
-    songs.length > 0 && html`<h2>Songs</h2>${songList(songs.slice(0, best))}`,
-    artists.length > 0 && html`<h2>Artists</h2>${artistList(artists)}`,
-    genres.length > 0 && html`<h2>Genres</h2>${genreList(genres)}`,
-    albums.length > 0 && html`<h2>Albums</h2>${albumGrid(albums)}`,
-    songs.length > best && html`<h2>More songs</h2>${songList(songs.slice(best))}`,
-    footer,
-  ];
-}
-
-export function Search() {
-  const text = state.route[1]?.trim();
-  return html`<h1 class="unseen">Search</h1>
-    ${
-      text
-        ? html`<${Results} text=${text} />`
-        : empty('search', 'Search the library', 'Type a title, an artist, an album, a genre or a year.')
-    }`;
 }

@@ -3,13 +3,14 @@
 /** @import { View } from '../vendor.js' */
 /** @import { Album, Artist, Choice, Genre, Song } from '../model/types.js' */
 
+import { t } from '../model/language.js';
 import { enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
 import { playingOf } from '../model/queue.js';
 import { go, linkTo } from '../model/route.js';
 import { queueTopic } from '../model/stations.js';
 import { isGuest, isStaff, state } from '../model/store.js';
-import { count, dotted, duration, titleOf } from '../model/text.js';
+import { dotted, duration, songCount, titleOf } from '../model/text.js';
 import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
 import { button, cover, iconButton, row, words } from './parts.js';
@@ -24,12 +25,14 @@ import { item } from './sheet.js';
  */
 export function songRow(song, { within, key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
   const { id, artist, artists = artist ? [artist] : [], album_id, available: isAvailable } = song;
-  const name = song.title === undefined ? 'A song that has left the library' : titleOf(song);
+  const name = song.title === undefined ? t('A song that has left the library') : titleOf(song);
   const choice = { songs: [id] };
   const art = () => cover('song', song.album || name, song.cover);
   const links = () => [
-    album_id && item('album', 'Go to the album', () => go('library', 'albums', album_id)),
-    artists.map(one => item('artist', `Go to ${artists.length > 1 ? one : 'the artist'}`, () => go('library', 'artists', one))),
+    album_id && item('album', t('Go to the album'), () => go('library', 'albums', album_id)),
+    artists.map(one =>
+      item('artist', artists.length > 1 ? t('Go to {name}', { name: one }) : t('Go to the artist'), () => go('library', 'artists', one)),
+    ),
     extras?.(),
   ];
   const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links };
@@ -38,7 +41,7 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
     ? menuButton(playable)
     : isStaff()
       ? iconButton('next', `Play next: ${name}`, () => enqueue(choice, name, 'next'))
-      : isGuest() && button(null, 'Wish', () => wish(choice, name), { 'aria-label': `Wish for ${name}` });
+      : isGuest() && button(null, t('Wish'), () => wish(choice, name), { 'aria-label': t('Wish for {name}', { name }) });
   const isPlaying = playingOf(state[queueTopic()])?.library_id === id;
   return row({
     key,
@@ -47,7 +50,7 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
     acts: Boolean(playOn),
     leading: leading ?? art(),
     title: name,
-    details: [isPlaying && html`<mark>Current song</mark>`, dotted(!isAvailable && 'Unavailable', details)],
+    details: [isPlaying && html`<mark>${t('Current song')}</mark>`, dotted(!isAvailable && t('Unavailable'), details)],
     trailing: [
       song.duration_ms ? html`<small class="number">${duration(song.duration_ms)}</small>` : null,
       isAvailable && shortcut,
@@ -67,7 +70,7 @@ export const albumGrid = albums =>
   html`<ul class="albums">${albums.map(
     album => html`<li key=${album.id} class=${album.available ? '' : 'unavailable'}>
       <a href=${linkTo('library', 'albums', album.id)}>
-        ${cover('album', album.title, album.cover)}${words(album.title, dotted(!album.available && 'Unavailable', album.artist))}
+        ${cover('album', album.title, album.cover)}${words(album.title, dotted(!album.available && t('Unavailable'), album.artist))}
       </a>
     </li>`,
   )}</ul>`;
@@ -78,10 +81,23 @@ export const albumGrid = albums =>
  * @param {{ name: string, albums?: number, songs: number }} group
  */
 export function groupRow(kind, { name, albums, songs }) {
-  const details = dotted(albums && count(albums, 'album'), count(songs, 'song'));
+  const details = dotted(albums && t('{count} albums', { count: albums }), songCount(songs));
   const trailing = menuButton({ choice: choiceOf(kind, name), name, details });
-  return row({ key: name, open: linkTo('library', `${kind}s`, name), leading: groupCover(kind, name), title: name, details, trailing });
+  return row({
+    key: name,
+    open: linkTo('library', `${kind}s`, name),
+    leading: groupCover(kind, name),
+    title: groupTitle(kind, name),
+    details,
+    trailing,
+  });
 }
+
+/**
+ * The API names a decade in English, as "1980s".
+ * @type {(kind: 'artist' | 'genre' | 'year', name: string) => string}
+ */
+export const groupTitle = (kind, name) => (kind === 'year' && name.endsWith('s') ? t('{decade}s', { decade: name.slice(0, -1) }) : name);
 
 /** @type {(kind: 'artist' | 'genre' | 'year', name: string) => { artist: string } | { genre: string } | { year: string }} */
 export const choiceOf = (kind, name) => ({ artist: { artist: name }, genre: { genre: name }, year: { year: name } })[kind];

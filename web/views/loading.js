@@ -4,6 +4,7 @@
 /** @import { View } from '../vendor.js' */
 
 import { sleep } from '../model/browser.js';
+import { t } from '../model/language.js';
 import { call } from '../model/node.js';
 import { withRange } from '../model/requests.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
@@ -36,7 +37,7 @@ export function useLoad(key, versions, load) {
       if (!isWanted) return;
       await load().then(
         value => setResult({ key, value, error: '' }),
-        error => setResult({ key, value: null, error: error.status === 404 ? 'This is not there any more.' : error.message }),
+        error => setResult({ key, value: null, error: error.status === 404 ? t('This is not there any more.') : error.message }),
       );
       if (isRepeat) await sleep(RELOAD_MS);
     });
@@ -91,9 +92,9 @@ export function useList(request, fields, version) {
   const length = lengthOf(list);
   const footer =
     loaded.error && loaded.key === path
-      ? html`<p class="hint" role="alert">${loaded.error}</p>${button(null, 'Try again', loaded.reload, { class: 'more' })}`
+      ? html`<p class="hint" role="alert">${loaded.error}</p>${button(null, t('Try again'), loaded.reload, { class: 'more' })}`
       : !list
-        ? html`<p class="hint pending">Loading…</p>`
+        ? html`<p class="hint pending">${t('Loading…')}</p>`
         : length < list.total && html`<${More} load=${() => setGrown({ path, length: length + PAGE })} length=${length} />`;
   return { list, footer };
 }

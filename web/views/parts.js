@@ -4,6 +4,7 @@
 /** @import { Icon } from './icons.js' */
 
 import { cachedCover, wantCover } from '../model/covers.js';
+import { t } from '../model/language.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
 
@@ -136,5 +137,5 @@ export const empty = (name, title, help) => html`<div class="empty">${icon(name)
  * @param {{ load: () => void, length: number }} props
  */
 export function More({ load, length }) {
-  return html`<button type="button" class="pill more" ref=${useNearScreen(load, [length])} onClick=${load}>Show more</button>`;
+  return html`<button type="button" class="pill more" ref=${useNearScreen(load, [length])} onClick=${load}>${t('Show more')}</button>`;
 }

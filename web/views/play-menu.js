@@ -4,6 +4,7 @@
 /** @import { Choice, LibraryChoice } from '../model/types.js' */
 
 import { chooseStation } from '../model/events.js';
+import { t } from '../model/language.js';
 import { addToPlaylist, enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
@@ -49,8 +50,8 @@ export const openPlaylists = (choice, name) =>
 
 const stationChoice = () =>
   usedStations().length > 1 &&
-  html`<div class="chips" role="group" aria-label="Rooms">
-    <small>In</small>
+  html`<div class="chips" role="group" aria-label=${t('Rooms')}>
+    <small>${t('In')}</small>
     ${usedStations().map(station =>
       button(null, stationLabel(station.name), () => chooseStation(station.name), { 'aria-pressed': String(station === shownStation()) }),
     )}
@@ -62,8 +63,8 @@ export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = tr
     name,
     details,
     () => [
-      !isAvailable && html`<p class="note">This is unavailable while its computer or disk is away.</p>`,
-      isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', 'Wish for this song', () => wish(choice, name))],
+      !isAvailable && html`<p class="note">${t('This is unavailable while its computer or disk is away.')}</p>`,
+      isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', t('Wish for this song'), () => wish(choice, name))],
       isAvailable &&
         isStaff() && [
           stationChoice(),

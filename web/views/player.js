@@ -1,9 +1,11 @@
-// The current song with its controls: large on the Playing tab, and as the mini player on every tab.
+// The current song with its controls: large on the Playing tab, and as the mini player on the other tabs.
 
 /** @import { Queue } from '../model/types.js' */
 
 import { expected } from '../model/commands.js';
 import { coverOf } from '../model/covers.js';
+import { visitorsOf, wayBack } from '../model/hours.js';
+import { t } from '../model/language.js';
 import {
   cycleRepeat,
   pendingFor,
@@ -20,11 +22,11 @@ import {
 import { volumeOfStation } from '../model/rooms.js';
 import { linkTo } from '../model/route.js';
 import { shownStation, stationLabel } from '../model/stations.js';
-import { EMPTY_QUEUE, isStaff, state } from '../model/store.js';
-import { dotted, duration, titleOf } from '../model/text.js';
+import { EMPTY_QUEUE, isGuest, isStaff, state } from '../model/store.js';
+import { dotted, duration, siteTime, titleOf } from '../model/text.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
-import { cover, iconButton, withValue, words } from './parts.js';
+import { button, cover, iconButton, withValue, words } from './parts.js';
 import { VolumeSlider } from './volume.js';
 
 /** Arrow keys change the position many times in a row. It is sent once they have paused for this long. */
@@ -33,8 +35,8 @@ const SEEK_DELAY_MS = 250;
 /** @param {Queue} queue */
 function describe(queue) {
   const song = playingOf(queue);
-  const idle = queue.at === EMPTY_QUEUE.at ? ['Loading…', ''] : ['Nothing is playing', isStaff() ? 'Pick from the library.' : ''];
-  const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && 'Paused', song.artist, song.album)] : idle;
+  const idle = queue.at === EMPTY_QUEUE.at ? [t('Loading…'), ''] : [t('Nothing is playing'), isStaff() ? 'Pick from the library.' : ''];
+  const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && t('Paused'), song.artist, song.album)] : idle;
   const station = shownStation();
   return {
     song,
@@ -82,8 +84,9 @@ function Position({ queue }) {
           onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />`
         : html`<span class="bar" style=${style} />`
     }
-    <small>${length ? duration(length) : playingOf(queue) ? 'live' : '0:00'}</small>
+    <small>${length ? duration(length) : playingOf(queue) ? t('live') : '0:00'}</small>
     ${
+      !isGuest() &&
       typeof queue.seeking_to_ms === 'number' &&
       html`<small class="seeking" role="status">Jumping to ${duration(queue.seeking_to_ms)} as soon as it is ready…</small>`
     }
@@ -98,15 +101,39 @@ function Progress({ queue }) {
 /** @param {Queue} queue */
 function transport(queue) {
   const disabled = !playingOf(queue);
+  const back = disabled ? wayBack(shownStation()?.name ?? null, true) : null;
   const isStill = queue.paused || disabled;
   return [
     iconButton('previous', 'Previous song', previous, { class: 'previous', disabled }),
-    iconButton(isStill ? 'play' : 'pause', isStill ? 'Play' : 'Pause', togglePause, {
+    iconButton(isStill ? 'play' : 'pause', isStill ? 'Play' : 'Pause', back?.run ?? togglePause, {
       class: `toggle filled ${pendingFor('pause', 'resume')}`,
-      disabled,
+      disabled: disabled && !back,
     }),
     iconButton('skip', 'Next song', skip, { class: 'skip', disabled }),
   ];
+}
+
+/**
+ * Where the music comes from, if the timetable has a say in it. Guests see no names of folders.
+ * @param {boolean} isIdle
+ */
+function sourceText(isIdle) {
+  const { name = null, hours } = shownStation() ?? {};
+  const time = hours?.until && siteTime(hours.until);
+  if (time && !hours.rule) return t('Opening hours start: {time}', { time });
+  if (isGuest()) return '';
+  if (hours?.playing && !isIdle) return time ? `${hours.music}, until ${time}` : hours.music;
+  if (!hours?.rule && !visitorsOf(name).length) return '';
+  return isIdle ? 'Stopped' : 'Other music';
+}
+
+/** @param {Queue} queue */
+function source(queue) {
+  if (queue.at === EMPTY_QUEUE.at) return null;
+  const isIdle = !playingOf(queue);
+  const text = sourceText(isIdle);
+  const back = isStaff() && wayBack(shownStation()?.name ?? null, isIdle);
+  return text && html`<p id="source">${icon('calendar')}<small>${text}</small>${back && button(null, back.label, back.run)}</p>`;
 }
 
 function stationVolume() {
@@ -119,9 +146,12 @@ function stationVolume() {
 export function nowPlaying(queue) {
   const { title, details, rooms, art } = describe(queue);
   const repeatLabel = { off: 'Repeat is off', all: 'Repeat all', one: 'Repeat one' }[queue.repeat];
-  return html`<section id="now" class="card" aria-label="Now playing">
+  return html`<section id="now" class="card" aria-label=${t('Now playing')}>
     ${rooms && html`<p class="where">${icon('room')}<span>${rooms}</span></p>`}
-    <div class="hero ${pendingFor('next', 'previous', 'play')}">${art}<div><h1 id="title">${title}</h1><p>${details}</p></div></div>
+    <div class="hero ${pendingFor('next', 'previous', 'play')}">
+      ${art}<div aria-live="polite"><h1 id="title">${title}</h1><p>${details}</p></div>
+    </div>
+    ${source(queue)}
     <${Position} queue=${queue} />
     ${
       isStaff() &&
@@ -142,16 +172,18 @@ export function nowPlaying(queue) {
   </section>`;
 }
 
-export function MiniPlayer() {
+/** @param {{ isHidden: boolean }} props While it is hidden, it still sets the page's title. */
+export function MiniPlayer({ isHidden }) {
   const queue = shownQueue();
   const { song, title, details, rooms, art } = describe(queue);
   useEffect(() => {
     document.title = `${song ? `${title} – ` : ''}${state.site.name ?? 'lanradio'}`;
   }, [song && title, state.site.name]);
-  return html`<section id="mini" aria-label="Mini player">
+  if (isHidden) return null;
+  return html`<section id="mini" aria-label=${t('Now playing')}>
     <${Progress} queue=${queue} />
     <a class="body" href=${linkTo('playing')} aria-live="polite">
-      ${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, rooms && details && ' · ', details])}
+      ${art}${words(title, [rooms && html`<span class="where">${rooms}</span>`, details && html`<span>${details}</span>`])}
     </a>
     ${isStaff() && html`<div class="controls">${transport(queue)}</div>`}
     ${stationVolume()}

@@ -1,10 +1,10 @@
 // The Playing tab: the current song, the queue, and what this device can do: listen, upload and share.
 
+import { t } from '../model/language.js';
 import { setEarlier, toggleListening } from '../model/listening.js';
 import { shownQueue } from '../model/queue.js';
 import { shownStation, showsOwnStation } from '../model/stations.js';
 import { isGuest, isStaff, state, update } from '../model/store.js';
-import { count } from '../model/text.js';
 import { html } from '../vendor.js';
 import { icon } from './icons.js';
 import { button, iconButton, withValue } from './parts.js';
@@ -21,38 +21,41 @@ function tools() {
   return html`<div class="tools">
     ${
       showsOwnStation() || state.listening
-        ? button('headphones', state.listening?.isRunning ? 'Stop listening' : 'Listen here', toggleListening, {
+        ? button('headphones', state.listening?.isRunning ? t('Stop listening') : t('Listen here'), toggleListening, {
             id: 'here',
             class: state.listening ? 'filled' : '',
           })
         : page &&
-          pageLink(new URL(page).origin, [icon('headphones'), `Listen ${state.mayUpload ? 'or upload ' : ''}on its own page`], 'pill')
+          pageLink(
+            new URL(page).origin,
+            [icon('headphones'), state.mayUpload ? t('Listen or upload on its own page') : t('Listen on its own page')],
+            'pill',
+          )
     }
     ${showsOwnStation() && state.mayUpload && uploadButton(true)}
-    ${iconButton('code', 'Open on another phone', openShare, { id: 'share' })}
+    ${iconButton('code', t('Open on another phone'), openShare, { id: 'share' })}
   </div>`;
 }
 
 /** @param {number} lagMs */
 function timing(lagMs) {
   const { earlierMs } = state;
-  const setting = earlierMs
-    ? `${Math.abs(earlierMs)} ms ${earlierMs > 0 ? 'earlier' : 'later'}`
-    : 'If the sound is late, for example over Bluetooth, move the slider to the right.';
+  const shift = earlierMs > 0 ? t('{ms} ms earlier', { ms: earlierMs }) : t('{ms} ms later', { ms: -earlierMs });
+  const setting = earlierMs ? shift : t('If the sound is late, for example over Bluetooth, move the slider to the right.');
   return html`<div class="card">
     <input id="earlier" type="range" min=${LEAST_EARLIER_MS} max=${MOST_EARLIER_MS} step="5" value=${earlierMs}
-      aria-label="Play earlier, in milliseconds"
+      aria-label=${t('Play earlier, in milliseconds')}
       style=${{ '--share': String((earlierMs - LEAST_EARLIER_MS) / (MOST_EARLIER_MS - LEAST_EARLIER_MS)) }}
       onInput=${withValue(ms => setEarlier(Number(ms)))} />
     <small id="how-early">
-      ${lagMs ? `The live audio arrives too late to play in sync. It plays ${lagMs} ms behind the rooms.` : setting}
+      ${lagMs ? t('The live audio arrives too late to play in sync. It plays {ms} ms behind the rooms.', { ms: lagMs }) : setting}
     </small>
   </div>`;
 }
 
 const invitation = () => html`<div class="card invitation">
-  ${button('wish', 'Wish for a song', () => document.getElementById('search')?.focus(), { class: 'filled' })}
-  <small>You can have ${count(state.wishLimit, 'song')} waiting at a time.</small>
+  ${button('wish', t('Wish for a song'), () => document.getElementById('search')?.focus(), { class: 'filled' })}
+  <small>${t('You can have {count} songs waiting at a time.', { count: state.wishLimit })}</small>
 </div>`;
 
 export function Playing() {
@@ -71,7 +74,7 @@ export function Playing() {
       ${
         !isStaff() &&
         state.hasPassphrase &&
-        button('key', 'Staff sign-in', () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' })
+        button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' })
       }
     </div>
   </div>`;

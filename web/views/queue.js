@@ -5,11 +5,12 @@
 import { pendingIf } from '../model/commands.js';
 import { coverOf } from '../model/covers.js';
 import { listMore, MOST_LISTED } from '../model/events.js';
+import { t } from '../model/language.js';
 import { saveQueue } from '../model/library.js';
 import { clear, move, pendingFor, playingOf, playNext, playNow, remove, shownQueue, undo, upcoming } from '../model/queue.js';
 import { get } from '../model/requests.js';
 import { toStation } from '../model/stations.js';
-import { isStaff, state } from '../model/store.js';
+import { isGuest, isStaff, state } from '../model/store.js';
 import { digits, dotted, duration, titleOf } from '../model/text.js';
 import { isOwnWish, withdraw } from '../model/wishes.js';
 import { html, useState } from '../vendor.js';
@@ -67,14 +68,16 @@ const entryRow = (song, isMovable) =>
     leading: artOf(song),
     title: titleOf(song),
     details: [
-      song.guest_upload ? html`<mark>Guest’s upload</mark>` : song.wish && html`<mark>Wish</mark>`,
-      dotted(song.unavailable && `Unavailable: ${REASONS[song.unavailable]?.[0]}`, song.artist),
+      song.guest_upload ? html`<mark>${t('Guest’s upload')}</mark>` : song.wish && html`<mark>${t('Guest’s wish')}</mark>`,
+      dotted(song.unavailable && (isGuest() ? t('Unavailable') : `Unavailable: ${REASONS[song.unavailable]?.[0]}`), song.artist),
     ],
     trailing: [
       song.duration_ms !== null && html`<small class="number">${duration(song.duration_ms)}</small>`,
       !isStaff() &&
         isOwnWish(song) &&
-        button(null, 'Withdraw', () => withdraw(song.id, titleOf(song)), { 'aria-label': `Withdraw ${titleOf(song)}` }),
+        button(null, t('Withdraw'), () => withdraw(song.id, titleOf(song)), {
+          'aria-label': t('Withdraw {name}', { name: titleOf(song) }),
+        }),
       isMovable && handle(titleOf(song), place => move(song, place)),
     ],
   });
@@ -94,7 +97,7 @@ function unavailableNote({ songs = 0, ...counts }) {
 
 /** @param {Queue} queue */
 const openQueueMenu = queue =>
-  openSheet('Queue', '', () => [
+  openSheet(t('Queue'), '', () => [
     (playingOf(queue) || queue.waiting > 0) &&
       item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', 'Save', saveQueue)),
     queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
@@ -112,21 +115,22 @@ export function QueueList({ queue }) {
   const waiting = coming.length && coming.length + queue.beyond;
   const isCut = songs.length > state.listed;
   const ending = find
-    ? matches.error || (matches.value && !songs.length && 'No songs found in the queue.')
+    ? matches.error || (matches.value && !songs.length && t('No songs found in the queue.'))
     : showsPlayed
-      ? !songs.length && 'Nothing has been played yet.'
+      ? !songs.length && t('Nothing has been played yet.')
       : queue.repeat === 'all'
-        ? 'Then the queue repeats.'
-        : !songs.length && 'No more songs in the queue.';
+        ? t('Then the queue repeats.')
+        : !songs.length && t('No more songs in the queue.');
   const switchTo = (/** @type {boolean} */ isPlayed, /** @type {unknown} */ label) =>
     html`<button type="button" aria-pressed=${String(showsPlayed === isPlayed)} onClick=${() => setShowsPlayed(isPlayed)}>
       ${label}
     </button>`;
 
-  return html`<section id="queue" aria-label="Queue">
+  return html`<section id="queue" aria-label=${t('Queue')}>
     <header>
       <div class="switch">
-        ${switchTo(false, html`Next <small id="count" class="number">${waiting ? digits(waiting) : ''}</small>`)}${switchTo(true, 'Played')}
+        ${switchTo(false, html`${t('Next')} <small id="count" class="number">${waiting ? digits(waiting) : ''}</small>`)}
+        ${switchTo(true, t('Played'))}
       </div>
       ${isStaff() && waiting > 0 && button(null, 'Clear', clear, { id: 'clear', class: `plain ${pendingFor('clear')}` })}
       ${
@@ -135,10 +139,10 @@ export function QueueList({ queue }) {
         iconButton('more', 'More for the queue', () => openQueueMenu(queue))
       }
     </header>
-    ${unavailableNote(queue.unavailable)}
+    ${!isGuest() && unavailableNote(queue.unavailable)}
     ${
       (queue.total > MANY || typed) &&
-      html`<input id="find" type="search" placeholder="Find in the queue" aria-label="Find in the queue"
+      html`<input id="find" type="search" placeholder=${t('Find in the queue')} aria-label=${t('Find in the queue')}
         value=${typed} onInput=${withValue(setTyped)} />`
     }
     <ol id="songs">${songs.slice(0, state.listed).map(song => entryRow(song, isStaff() && songs === coming && coming.length > 1))}</ol>
@@ -147,7 +151,7 @@ export function QueueList({ queue }) {
         ? ending && html`<p class="hint">${ending}</p>`
         : state.listed < MOST_LISTED
           ? html`<${More} load=${listMore} length=${state.listed} />`
-          : html`<p class="hint">Use the search to find later songs.</p>`
+          : html`<p class="hint">${t('Use the search to find later songs.')}</p>`
     }
   </section>`;
 }

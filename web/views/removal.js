@@ -50,7 +50,7 @@ function ComputerForm({ name, computer, speaker }) {
   };
   const folders =
     loss.songs === null
-      ? html`<p>Its music folders stay in the library. Remove them afterwards, in the list of problems.</p>`
+      ? html`<p>Its music folders stay in the library. Remove them afterwards, on the Library tab.</p>`
       : [folderList(loss.sources), lostSongs(computer, loss.songs)];
   return html`<${Form} class="long" verb="Remove it" submit=${remove}>
     <p class="note">If you plan to replace its computer, do not remove it: a new one with the same name can take over its settings.</p>

@@ -11,7 +11,7 @@ import { keepRoom, moveRoom, volumeOfRoom, volumeOfStation } from '../model/room
 import { go } from '../model/route.js';
 import { isOn, roomsOn, stationLabel, stationName, toStation, usedStations } from '../model/stations.js';
 import { isStaff } from '../model/store.js';
-import { dotted, isSameName } from '../model/text.js';
+import { dotted, isSameName, siteTime } from '../model/text.js';
 import { html, useState } from '../vendor.js';
 import { Announce } from './announce.js';
 import { button, cover, empty, iconButton, words } from './parts.js';
@@ -46,12 +46,13 @@ function Tuner({ room }) {
 function roomRow(room) {
   const hasSlider = isStaff() && !room.off && room.volume_percent !== null;
   const level = !isStaff() && room.volume_percent !== null && (room.muted ? 'muted' : `${room.volume_percent} %`);
+  const goesBack = room.returns_at ? `goes back by ${siteTime(room.returns_at)}` : 'goes back later';
   const fixed = 'This room has --station, also sends, or runs an earlier release';
   const change = () => openSheet(room.name, 'What should this room play?', () => html`<${Tuner} room=${room} />`);
   return html`<li key=${room.id} class="room">
     <div class="line">
       <b>${room.name}</b>
-      <small class="state">${dotted(!room.online && 'offline', room.temporary && 'goes back later', level)}</small>
+      <small class="state">${dotted(!room.online && 'offline', room.temporary && goesBack, level)}</small>
       ${
         isStaff() &&
         (room.movable
@@ -83,7 +84,7 @@ function transport(station, rooms) {
  * @param {Station} station
  */
 function stationCard(site, station) {
-  const { name, on_air: isOnAir } = station;
+  const { name, on_air: isOnAir, now_playing: song } = station;
   const [label, rooms] = [stationLabel(name, site), roomsOn(name, site)];
   const volume = isStaff() && rooms.filter(room => room.online).length > 1 && volumeOfStation(site, station);
   const open = () => {
@@ -93,14 +94,14 @@ function stationCard(site, station) {
   return html`<section key=${`station ${name ?? ''}`} class="card station" aria-label=${label}>
     <header>
       <button type="button" class="body" title="Open the queue" onClick=${open}>
-        ${cover('radio', name ?? '')}
+        ${cover(song?.duration_ms ? 'song' : 'radio', song?.album || station.title, song?.cover)}
         ${isOnAir ? words(station.title || 'On air', dotted(station.paused && 'Paused', station.artist)) : words('Nothing is playing', '')}
       </button>
       ${isStaff() && isOnAir && (station.page || station.is_here) && transport(station, label)}
     </header>
     ${problemNotes(problemsOfStation(name))}
     <ul>
-      ${volume && html`<li class="room"><div class="line"><b>All rooms</b></div><${VolumeSlider} volume=${volume} /></li>`}
+      ${volume && html`<li class="room"><div class="line"><b>${volume.name}</b></div><${VolumeSlider} volume=${volume} /></li>`}
       ${rooms.map(roomRow)}
       ${!rooms.length && html`<li class="room line"><small>No room plays the station ${stationName(name)}.</small></li>`}
     </ul>
@@ -114,7 +115,17 @@ export function Rooms() {
   const stations = usedStations(site);
   for (const { off, station: name } of site.rooms) {
     if (off || stations.some(station => isSameName(station.name, name))) continue;
-    stations.push({ name, on_air: false, paused: false, now_playing: null, title: '', artist: '', page: null, is_here: false });
+    stations.push({
+      name,
+      on_air: false,
+      paused: false,
+      now_playing: null,
+      title: '',
+      artist: '',
+      page: null,
+      is_here: false,
+      hours: null,
+    });
   }
   return html`<header class="title"><h1>Rooms</h1></header>
     ${

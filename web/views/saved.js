@@ -2,20 +2,21 @@
 
 /** @import { Radio, Song } from '../model/types.js' */
 
+import { t } from '../model/language.js';
 import {
+  changeRadio,
   createPlaylist,
   deletePlaylist,
   deleteRadio,
   moveInPlaylist,
   removeFromPlaylist,
   renamePlaylist,
-  renameRadio,
   saveRadio,
 } from '../model/library.js';
 import { get } from '../model/requests.js';
 import { linkTo, replace } from '../model/route.js';
-import { isStaff, notify, state } from '../model/store.js';
-import { count, digits, dotted, isSameName, titleOf } from '../model/text.js';
+import { isGuest, isStaff, notify, state } from '../model/store.js';
+import { digits, dotted, isSameName, songCount, titleOf } from '../model/text.js';
 import { html, useState } from '../vendor.js';
 import { songRow } from './items.js';
 import { useJson, useList } from './loading.js';
@@ -40,12 +41,12 @@ function playablePlaylist(name, songs, { read_only: isFile, missing }) {
         openSheet(`Delete “${name}”?`, 'Its songs stay in the library.', () => item('remove', 'Delete the playlist', discard)),
       ),
     ];
-  const details = dotted(count(songs, 'song'), isFile && 'File', missing && `${digits(missing)} missing`);
+  const details = dotted(songCount(songs), !isGuest() && dotted(isFile && 'File', missing && `${digits(missing)} missing`));
   return { choice: { playlist: name }, name, details, art: cover('playlist', name), extras };
 }
 
 /** @param {{ name: string, songs: number, read_only?: boolean, missing?: number }} playlist */
-function playlistRow({ name, songs, ...file }) {
+export function playlistRow({ name, songs, ...file }) {
   const playable = playablePlaylist(name, songs, file);
   return row({
     key: name,
@@ -69,7 +70,7 @@ export function Playlists() {
     list &&
       !saved.length &&
       !files.length &&
-      empty('playlist', 'No playlists yet', isStaff() && 'Add songs or albums from their menus, or save the queue.'),
+      empty('playlist', t('No playlists yet'), isStaff() && 'Add songs or albums from their menus, or save the queue.'),
     footer,
   ];
 }
@@ -110,7 +111,7 @@ export function PlaylistView({ name }) {
     heading({ ...playablePlaylist(name, list.total, list), isAvailable: list.total > 0 }),
     html`<ol class="songs">${songs.map(editableRow)}</ol>`,
     !songs.length &&
-      empty('playlist', 'This playlist is empty', isEditable && 'Choose “Add to a playlist” in the menu of a song or an album.'),
+      empty('playlist', t('This playlist is empty'), isEditable && 'Choose “Add to a playlist” in the menu of a song or an album.'),
     footer,
   ];
 }
@@ -122,10 +123,9 @@ export function PlaylistView({ name }) {
 function editRadio(radio) {
   /** @type {(name: string, address: string) => unknown} */
   const submit = (name, address) => {
-    if (radio && isSameName(radio.name, name)) return saveRadio(name, address);
-    if (state.site.radios.some(other => isSameName(other.name, name)))
+    if (!isSameName(radio?.name ?? null, name) && state.site.radios.some(other => isSameName(other.name, name)))
       return notify(`There is already a radio “${name}”. Choose another name.`);
-    return radio ? renameRadio(radio.name, name, address) : saveRadio(name, address);
+    return radio ? changeRadio(radio, name, address) : saveRadio(name, address);
   };
   const fields = [
     { label: 'Name', value: radio?.name },

@@ -4,6 +4,7 @@
 
 import { namedOrigin, numericOrigin } from '../model/address.js';
 import { followLink } from '../model/hand-over.js';
+import { t } from '../model/language.js';
 import { html, useState } from '../vendor.js';
 import { openSheet } from './sheet.js';
 
@@ -26,17 +27,17 @@ export function QrCode({ origin }) {
   const [hasPicture, setHasPicture] = useState(true);
   return (
     hasPicture &&
-    html`<img src="/qr.svg?address=${new URL(origin).host}" alt="${origin} as a QR code" width="200" height="200"
+    html`<img src="/qr.svg?address=${new URL(origin).host}" alt=${t('{url} as a QR code', { url: origin })} width="200" height="200"
       onError=${() => setHasPicture(false)} />`
   );
 }
 
 export const openShare = () =>
-  openSheet('Open on another phone', '', () => {
+  openSheet(t('Open on another phone'), '', () => {
     const named = namedOrigin();
     return html`<div class="share">
       <${QrCode} origin=${numericOrigin()} />
       ${pageLink(numericOrigin())}
-      ${named && html`<small>For a bookmark that works whichever computer is on:</small>${pageLink(named)}`}
+      ${named && html`<small>${t('For a bookmark that works whichever computer is on:')}</small>${pageLink(named)}`}
     </div>`;
   });

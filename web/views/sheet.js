@@ -3,6 +3,8 @@
 /** @import { View } from '../vendor.js' */
 /** @import { Icon } from './icons.js' */
 
+import { t } from '../model/language.js';
+import { guardSheet } from '../model/route.js';
 import { notify, state, update } from '../model/store.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
@@ -17,13 +19,14 @@ export const closeSheet = () => update({ sheet: null });
  * @param {View} [leading]
  */
 export function openSheet(title, details, content, leading) {
+  guardSheet();
   update({
     toast: null,
     sheet: () => html`<div key=${title + details}>
       <header>
         ${leading}
         <div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>
-        ${iconButton('close', 'Close', closeSheet)}
+        ${iconButton('close', t('Close'), closeSheet)}
       </header>
       ${content()}
     </div>`,

@@ -2,6 +2,7 @@
 
 /** @import { Upload } from '../model/store.js' */
 
+import { t } from '../model/language.js';
 import { state } from '../model/store.js';
 import { addFiles, dismiss, retry } from '../model/uploads.js';
 import { html } from '../vendor.js';
@@ -12,12 +13,12 @@ const AUDIO =
 
 /** @param {boolean} isQueued */
 export const uploadButton = isQueued =>
-  fileButton(isQueued ? 'Upload' : 'Choose files', files => addFiles(files, isQueued), { id: 'files', multiple: true, accept: AUDIO });
+  fileButton(isQueued ? t('Upload') : 'Choose files', files => addFiles(files, isQueued), { id: 'files', multiple: true, accept: AUDIO });
 
 /** @param {boolean} isQueued */
 export function uploadList(isQueued) {
   const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
-  return uploads.length > 0 && html`<ul id="uploads" class="card" aria-label="Uploads">${uploads.map(uploadRow)}</ul>`;
+  return uploads.length > 0 && html`<ul id="uploads" class="card" aria-label=${t('Uploads')}>${uploads.map(uploadRow)}</ul>`;
 }
 
 /** @param {Upload} upload */
@@ -29,10 +30,10 @@ function uploadRow(upload) {
       <b>${title}</b><small aria-live=${stage === 'sending' ? 'off' : 'polite'}>${note}</small>
       ${stage === 'sending' && html`<span class="bar ${share === null ? 'pending' : ''}" style=${{ '--share': String(share ?? 1) }} />`}
     </div>
-    ${stage === 'failed' && iconButton('repeat', `Try again: ${title}`, () => retry(upload))}
+    ${stage === 'failed' && iconButton('repeat', `${t('Try again')}: ${title}`, () => retry(upload))}
     ${
       stage !== 'added' &&
-      iconButton('close', `${stage === 'waiting' || stage === 'sending' ? 'Cancel' : 'Dismiss'}: ${title}`, () => dismiss(upload))
+      iconButton('close', `${stage === 'waiting' || stage === 'sending' ? t('Cancel') : t('Dismiss')}: ${title}`, () => dismiss(upload))
     }
   </li>`;
 }

@@ -23,11 +23,7 @@ export const hasChoiceOfRooms = () => state.site.rooms.filter(room => room.onlin
  */
 export const lastingField = (isLasting, set) =>
   mayGoBack() &&
-  checkbox(
-    words('Make the move permanent', 'Otherwise, a room that has opening hours goes back when they next start or end.'),
-    isLasting,
-    set,
-  );
+  checkbox(words('Make the move permanent', 'Otherwise, a room that has opening hours goes back by itself.'), isLasting, set);
 
 /** @param {Room} room */
 function nowIn(room) {

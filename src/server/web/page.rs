@@ -1,7 +1,7 @@
 //! The web page, where people browse the library and control the stations and rooms.
 //!
 //! The page is a set of ES modules that use only the HTTP API. It loads them at once, so it keeps working when its node is gone; only
-//! those of the Timetable and Settings tabs wait until they are needed.
+//! those of the Timetable and Settings tabs, and the guests' languages, wait until they are needed.
 //!
 //! Their folder is named after their digest, so browsers can cache them and never mix two releases. The content security policy allows no
 //! inline code, so HTML in a title cannot run even if a module fails to treat it as text.
@@ -52,6 +52,9 @@ macro_rules! files {
 const FILES: &[(&str, &str)] = files![
     "blake3.js",
     "htm.min.js",
+    "languages/de.js",
+    "languages/es.js",
+    "languages/fr.js",
     "main.js",
     "manifest.json",
     "model/address.js",
@@ -64,6 +67,7 @@ const FILES: &[(&str, &str)] = files![
     "model/files.js",
     "model/hand-over.js",
     "model/hours.js",
+    "model/language.js",
     "model/library.js",
     "model/listening.js",
     "model/node.js",
@@ -83,6 +87,7 @@ const FILES: &[(&str, &str)] = files![
     "model/store.js",
     "model/text.js",
     "model/timetable/dates.js",
+    "model/timetable/edits.js",
     "model/timetable/imports.js",
     "model/timetable/schedule.js",
     "model/timetable/when.js",
@@ -113,8 +118,10 @@ const FILES: &[(&str, &str)] = files![
     "views/reorder.js",
     "views/rooms.js",
     "views/saved.js",
+    "views/search-results.js",
     "views/settings/backup.js",
     "views/settings/card.js",
+    "views/settings/left-out.js",
     "views/settings/music.js",
     "views/settings/room.js",
     "views/settings/rows.js",
@@ -187,9 +194,9 @@ fn html(has_passphrase: bool) -> String {
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
 }
 
-/// Whether the page imports this module only when it needs the Timetable or the Settings tab.
+/// Whether the page imports this module only when it needs the Timetable tab, the Settings tab or a language.
 fn is_loaded_later(name: &str) -> bool {
-    name.contains("/timetable/") || name.contains("/settings/")
+    name.contains("/timetable/") || name.contains("/settings/") || name.starts_with("languages/")
 }
 
 /// `GET /page/{digest}/{name}`.
@@ -333,13 +340,14 @@ mod tests {
     }
 
     #[test]
-    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_later() {
+    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_and_languages_later() {
         let files = FILES.iter().map(|(name, source)| served(name, source));
         let all = html(false) + &files.collect::<String>();
         for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!all.contains(elsewhere), "{elsewhere}");
         }
-        assert_eq!(all.matches("import(").count(), 2);
+        assert_eq!(all.matches("import(").count(), 3);
+        assert!(!html(false).contains("/languages/"));
         assert!(!html(false).contains("/timetable/"));
         assert!(!html(false).contains("/settings/"));
         assert!(!html(false).contains("{{"), "a placeholder is left");

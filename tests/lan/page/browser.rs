@@ -286,6 +286,12 @@ impl Browser {
         self.ask("/refresh", &json!({}));
     }
 
+    /// Forgets the password, and loads the page again.
+    pub(crate) fn sign_out(&self) {
+        self.run("localStorage.clear(); sessionStorage.clear()");
+        self.reload();
+    }
+
     /// Waits until the node has confirmed every command.
     #[track_caller]
     pub(crate) fn settle(&self) {

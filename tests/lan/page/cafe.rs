@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 use testkit::{Process, Studio, wait_until};
 
 use super::browser::Browser;
+use super::library::write_song;
+use super::timetable::pick_music;
 
 const ROOMS: [&str; 2] = ["Counter", "Terrace"];
 /// A Tuesday that is later than any real date on which the test runs.
@@ -33,15 +35,15 @@ impl Cafe {
     /// Both boxes are resident, share a passphrase, and have their names from the site. The counter has the music.
     fn after_setup() -> Cafe {
         let studio = Studio::new();
-        for (folder, song, hz) in [("Morning", "sunrise", 440.0), ("Jazz", "nightfall", 660.0)] {
-            fs::create_dir_all(studio.path(&format!("Music/{folder}"))).unwrap();
-            studio.tone(&format!("Music/{folder}/{song}.wav"), 10_000, hz);
+        for (folder, song) in [("Morning", "sunrise"), ("Jazz", "nightfall")] {
+            fs::create_dir_all(studio.path(&format!("music/{folder}"))).unwrap();
+            write_song(&studio, &format!("{folder}/{song}"), 120, [song, song, "1"]);
         }
         for file in ["closing.wav", "offer.wav"] {
             studio.tone(file, 500, 880.0);
         }
         studio.run("key").exits(0);
-        let boxes = [(ROOMS[0], "--library Music"), (ROOMS[1], "")]
+        let boxes = [(ROOMS[0], "--library music"), (ROOMS[1], "")]
             .map(|(name, flags)| start_box(&studio, name, flags));
         let password = String::from_utf8(studio.run("key page").exits(0).stdout).unwrap();
         let scanned = format!("{}/#key={}", boxes[0].page(), password.trim());
@@ -70,9 +72,12 @@ impl Cafe {
     fn enter_opening_hours(&self) {
         let phone = &self.phone;
         phone.tap("Rules");
-        self.add_rule(&[("music", "Morning")], &["Shuffle"]);
-        let evening = [("start", "17:00"), ("end", "23:00"), ("music", "Jazz")];
-        self.add_rule(&evening, &[]);
+        self.begin_rule(&[], &["Shuffle"]);
+        pick_music(phone, "Folders", "Morning");
+        phone.save();
+        self.begin_rule(&[("start", "17:00"), ("end", "23:00")], &["Change"]);
+        pick_music(phone, "Folders", "Jazz");
+        phone.save();
         self.add_rule(&[("start", "08:00"), ("volume", "60")], &["Volume"]);
         self.add_rule(&[("start", "22:00"), ("volume", "30")], &["Terrace"]);
     }
@@ -192,7 +197,7 @@ impl Cafe {
         phone.tap("Play in Terrace");
         self.wait_until_rooms_play([("sunrise", 60), ("nightfall", 60)]);
         phone.tap("Rooms");
-        phone.shows("[aria-label=Terrace] .state", &["goes back later"]);
+        phone.wait("/^goes back by .*17:00$/.test($('[aria-label=Terrace] .state').textContent)");
         self.set_time("22:44:55");
         phone.shows("[aria-label='Counter + Terrace'] .state", &["", ""]);
         self.wait_until_rooms_play([("nightfall", 60), ("nightfall", 30)]);

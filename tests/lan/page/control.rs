@@ -85,8 +85,8 @@ fn changes_on_one_page_appear_on_another() {
     let skip = "document.querySelector('#now .skip').click(); await null; return document.querySelector('#title').textContent";
     assert_eq!(phone.run(skip), "second", "at once");
     phone.click("#now .toggle");
-    desk.wait("$('#title').textContent === 'second' && $('#mini .toggle').title === 'Pause'");
-    desk.click("#mini .toggle");
+    desk.wait("$('#title').textContent === 'second' && $('#now .toggle').title === 'Pause'");
+    desk.click("#now .toggle");
     phone.wait("$('#now .toggle').title === 'Play'");
 
     let volume = format!("Number($({BAR:?}).value)");
@@ -152,9 +152,11 @@ fn a_title_made_of_html_stays_text() {
     let title = "<img src=x onerror=\"document.title='taken over'\"><script>document.title='taken over'</script>";
     let station = Station::on_air(title);
     let page = station.open(0);
-    page.shows("#title, #mini b", &[title, title]);
-    page.wait("!$('#title *, #mini b *')");
+    page.shows("#title", &[title]);
+    page.wait("!$('#title *, #mini')");
     page.enter("#search", "onerror");
+    page.shows("#mini b", &[title]);
+    page.wait("!$('#mini b *')");
     page.shows(".songs b", &[title]);
     page.tap(title);
     page.shows("#sheet-title", &[title]);
@@ -174,4 +176,18 @@ fn a_title_made_of_html_stays_text() {
             .unwrap()
             .contains("lanradio")
     );
+}
+
+#[test]
+fn back_closes_a_sheet_on_the_first_view_and_then_leaves() {
+    let studio = Studio::new();
+    let room = studio.listener("listen --output null");
+    let page = Browser::open(&studio.dir, &room.page());
+    page.tap("Open on another phone");
+    page.run("history.back()");
+    page.wait("$('#now') && !$('dialog[open]')");
+    page.tap("Open on another phone");
+    page.tap("Close");
+    page.run("history.back()");
+    page.wait("location.protocol !== 'http:'");
 }

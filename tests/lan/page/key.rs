@@ -94,7 +94,7 @@ fn guest_wishes_up_to_the_limit_withdraws_a_wish_and_cannot_skip() {
         "$('.invitation')?.textContent.includes('1 song') || ($('#lock') && location.reload())",
     );
     phone.shows("#title", &["first"]);
-    phone.shows("#tabs a", &["Playing", "Library", "Timetable"]);
+    phone.shows("#tabs a", &["Playing", "Library"]);
     phone.wait("$('#files') && !$('.skip, .toggle, .volume, .handle, #seek, #clear')");
 
     phone.tap("Wish for a song");
@@ -107,7 +107,7 @@ fn guest_wishes_up_to_the_limit_withdraws_a_wish_and_cannot_skip() {
     phone.tap("Wish for second");
     phone.wait("/^(?!Adding|Your wish).*wish/i.test($('.toast').textContent)");
     phone.tap("Playing");
-    phone.shows("#songs :is(b, mark)", &["first", "Wish", "second"]);
+    phone.shows("#songs :is(b, mark)", &["first", "Guest’s wish", "second"]);
     let skip = "return fetch('/api/v1/next', { method: 'POST' }).then(response => response.status)";
     assert_eq!(phone.run(skip), 403);
     phone.reload();

@@ -198,6 +198,11 @@ fn long_folder_is_paged_by_scrolling_and_a_playlist_is_edited() {
     phone.tap("New playlist");
     phone.enter("dialog input", "<i>Lunch\n");
     phone.tap("Playlists");
+    phone.shows(".columns b", &["<i>Lunch"]);
+    phone.enter("#search", "fillers");
+    phone.shows("[aria-label=Folders] b", &["fillers"]);
+    phone.set("#search", "lunch");
+    phone.shows("[aria-label=Playlists] b", &["<i>Lunch"]);
     phone.tap("<i>Lunch");
     phone.shows(".songs b", &["Four", "Three", "Two", "One"]);
     phone.drag("[aria-label^='Reorder Four,']", "touch", (0, ROW));

@@ -124,7 +124,7 @@ fn large_backup_is_restored_with_a_passphrase_and_the_page_lists_what_it_lacks()
 }
 
 /// Signs in to the page of a site with a passphrase.
-fn open_settings(studio: &Studio, node: &Process) -> Browser {
+pub(super) fn open_settings(studio: &Studio, node: &Process) -> Browser {
     let password = String::from_utf8(studio.run("key page").exits(0).stdout).unwrap();
     let phone = Browser::open(&studio.dir, &node.page());
     phone.enter("#password", &format!("{}\n", password.trim()));
@@ -169,7 +169,7 @@ impl Outage {
     /// Taps the button of the problem whose text includes `text`.
     #[track_caller]
     fn solve(&self, text: &str) {
-        self.phone.click("#problems button");
+        self.phone.click("#problems > button");
         self.phone.click_on(&format!(
             "$$('#problem-list li').find(item => item.textContent.includes({text:?})).querySelector('button')"
         ));

@@ -32,7 +32,7 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     let fixed =
         "$$('div.setting').filter(row => row.textContent.includes('Set on the computer itself'))";
     phone.wait(&format!(
-        "{fixed}.map(row => row.querySelector('b').textContent).join() === 'Name,Bass,Sound device,Stereo or mono' && $$('select').map(list => list.name).join() === 'treble'"
+        "{fixed}.map(row => row.querySelector('b').textContent).join() === 'Name,Sound device,Stereo or mono,Bass' && $$('select').map(list => list.name).join() === 'treble'"
     ));
     let speaker = &site(&studio)["rooms"][1]["speakers"][0];
     let version = format!("lanradio {}", speaker["version"].as_str().unwrap());
@@ -72,6 +72,12 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
     phone.enter("[name=file]", backup.to_str().unwrap());
     phone.save();
     assert_eq!(settings(), expected);
+
+    // A form that was not edited undoes nothing.
+    phone.tap("Volume limit");
+    studio.run("site max-volume 90").exits(0);
+    phone.save();
+    assert_eq!(site(&studio)["max_volume_percent"], 90);
 
     // Without a passphrase, the switch would lock this phone out too.
     phone.tap("Guests can wish for songs");

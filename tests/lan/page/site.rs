@@ -138,6 +138,8 @@ fn terrace_is_tuned_to_a_new_radio_while_the_bar_keeps_its_music() {
          window.said = [];
          new MutationObserver(() => said.push(toast.textContent)).observe(toast, { subtree: true, childList: true, characterData: true })",
     );
+    phone.enter("#search", "gone");
+    phone.shows("[aria-label=Radios] b", &["Gone FM"]);
     phone.tap("Gone FM");
     phone.tap("Play now");
     phone.wait("said.some(text => text.includes('Gone FM') && !/^(Saved|Starting)|has not started/.test(text))");

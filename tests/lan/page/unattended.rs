@@ -17,24 +17,50 @@ struct Cafe {
 }
 
 #[test]
-fn album_repeats_only_if_closing_time_will_end_it() {
+fn chosen_music_plays_once_and_the_usual_music_and_rooms_return() {
     let cafe = Cafe::open();
-    cafe.play_in("Dusk", &["terrace"]);
-    cafe.phone
-        .shows(".toast span", &["Playing “Dusk” in terrace"]);
-    assert_eq!(cafe.repeat_mode("terrace music"), "all");
+    let phone = &cafe.phone;
+    for rooms in [&["terrace"][..], &["bar", "terrace"]] {
+        cafe.play_in("Dusk", rooms);
+        let message = format!(
+            "Playing “Dusk” in {}. The usual music follows.",
+            rooms.join(" + ")
+        );
+        phone.shows(".toast span", &[&message]);
+        phone.tap("Playing");
+        phone.shows("#title, #source button", &["Lullaby", "Back to Morning"]);
+        phone.wait("$('.repeat-off')");
+        phone.tap("Next song");
+        cafe.wait_for_usual_music();
+    }
+}
 
-    // The mode is that of the station that plays, not of the one that is shown.
-    cafe.phone.tap("Playing");
-    cafe.phone.tap("Repeat all");
-    cafe.phone.tap("Repeat one");
-    cafe.phone.settle();
-    cafe.play_in("Dawn", &["bar", "terrace"]);
-    cafe.phone
-        .shows(".toast span", &["Playing “Dawn” in bar + terrace"]);
-    assert_eq!(cafe.repeat_mode("-"), "all");
+#[test]
+fn player_leads_back_from_another_station_other_music_and_silence() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phone;
+    for rooms in [&["terrace"][..], &["bar", "terrace"]] {
+        cafe.play_in("Dusk", rooms);
+        phone.wait("$('.toast span').textContent.startsWith('Playing “Dusk”')");
+        phone.tap("Playing");
+        phone.tap("Back to Morning");
+        cafe.wait_for_usual_music();
+    }
+    cafe.studio.run("stop").exits(0);
+    phone.shows(
+        "#title, #source button",
+        &["Nothing is playing", "Back to Morning"],
+    );
+    phone.tap("Play");
+    cafe.wait_for_usual_music();
+}
 
+#[test]
+fn album_plays_once_after_closing_time() {
+    let cafe = Cafe::open();
     cafe.schedule(&["time", "2097-03-05 23:15"]);
+    cafe.phone
+        .wait("/^Opening hours start: .*08:00$/.test($('#source').textContent)");
     cafe.phone
         .wait("(await (await fetch('/api/v1/queue')).json()).paused");
     cafe.play_in("Dusk", &["bar", "terrace"]);
@@ -67,7 +93,7 @@ fn room_that_was_off_plays_an_album_once_and_is_said_to_stay() {
 }
 
 #[test]
-fn room_goes_back_from_a_dead_radio_and_the_silence_after_one_song_is_announced() {
+fn room_goes_back_from_a_dead_radio_and_after_one_song() {
     let cafe = Cafe::open();
     let phone = &cafe.phone;
     // It takes connections, and never answers.
@@ -86,23 +112,12 @@ fn room_goes_back_from_a_dead_radio_and_the_silence_after_one_song_is_announced(
     for label in ["Lullaby", "Play in…", "terrace", "Play in terrace"] {
         phone.tap(label);
     }
-    let message = "Playing “Lullaby” in terrace. terrace will be silent after this song.";
+    let message = "Playing “Lullaby” in terrace. The usual music follows.";
     phone.shows(".toast span", &[message]);
-}
-
-#[test]
-fn whole_folder_is_not_taken_for_the_playlist_of_its_name() {
-    let cafe = Cafe::open();
-    let phone = &cafe.phone;
-    phone.wait("(await fetch('/api/v1/playlists/save', { method: 'POST', body: new Blob(['{\"name\": \"Jazz\", \"songs\": []}']) })).ok");
-    for label in ["Timetable", "Rules", "Add a rule"] {
-        phone.tap(label);
-    }
-    phone.set("[name=music]", "Jazz/");
-    phone.set("[name=subfolder]", "Jazz/Late");
-    phone.set("[name=subfolder]", "Jazz/");
-    phone.shows("[name=subfolder] option", &["Everything", "Late"]);
-    phone.shows("[name=music] [label=Folders] :checked", &["Jazz"]);
+    phone.tap("Playing");
+    phone.shows("#title", &["Lullaby"]);
+    phone.tap("Next song");
+    cafe.wait_for_usual_music();
 }
 
 #[test]
@@ -127,7 +142,8 @@ fn vanished_laptop_and_its_folder_are_cleared_from_the_phone() {
     phone.shows("#away small", &["lap&top · 1 song"]);
     phone.shows("#lost b", &["song"]);
     phone.tap("Remove it");
-    phone.wait("!$('#problems')");
+    phone.tap("Library");
+    phone.wait("$('.albums') && !$('#problems, #notes')");
 }
 
 impl Cafe {
@@ -153,8 +169,16 @@ impl Cafe {
         cafe.schedule(&["zone", "UTC"]);
         cafe.schedule(&["time", "2097-03-05 12:00"]);
         cafe.schedule(&["add", "daily 08:00-23:00", "--play", "Morning"]);
-        cafe.phone.shows("#title", &["One"]);
+        cafe.wait_for_usual_music();
         cafe
+    }
+
+    #[track_caller]
+    fn wait_for_usual_music(&self) {
+        self.phone
+            .shows("#now .where, #title", &["bar + terrace", "One"]);
+        self.phone
+            .wait("/^Morning, until .*23:00$/.test($('#source').textContent) && $('.repeat-all')");
     }
 
     fn schedule(&self, args: &[&str]) {

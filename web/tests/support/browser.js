@@ -25,5 +25,6 @@ Object.assign(globalThis, {
   // The timer of a message must not keep a finished test running.
   setTimeout: (/** @type {Parameters<typeof setTimeout>} */ ...timer) => startTimer(...timer).unref(),
 });
+Object.defineProperty(globalThis, 'navigator', { value: { languages: ['en'] } });
 // Node.js 18 has no such global.
 if (!globalThis.crypto) Object.assign(globalThis, { crypto: webcrypto });

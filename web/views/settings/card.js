@@ -1,8 +1,11 @@
 // The card that invites guests to wish for songs. The style prints it without the rest of the page.
 
 import { namedOrigin, numericOrigin } from '../../model/address.js';
-import { state } from '../../model/store.js';
-import { html } from '../../vendor.js';
+import { recall, remember } from '../../model/browser.js';
+import { browserLanguage, LANGUAGES, loadLanguage, t } from '../../model/language.js';
+import { notify, state } from '../../model/store.js';
+import { html, useLayoutEffect, useState } from '../../vendor.js';
+import { select } from '../fields.js';
 import { button } from '../parts.js';
 import { QrCode } from '../share.js';
 
@@ -11,13 +14,26 @@ const code = origin => html`<${QrCode} origin=${origin} /><b>${origin}</b>`;
 
 export function GuestCard() {
   const [named, { name, guests }] = [namedOrigin(), state.site];
+  const [chosen, setChosen] = useState('en');
+  const choose = async (/** @type {string} */ language) => {
+    if (!(await loadLanguage(language))) return notify('This language could not be loaded. Reload the page.');
+    setChosen(language);
+    remember('card', language);
+  };
+  useLayoutEffect(() => {
+    choose(recall('card') || browserLanguage());
+  }, []);
   return html`<header class="title"><h1>Card for guests</h1>${button(null, 'Print', () => print(), { class: 'filled' })}</header>
     ${!guests && html`<p class="note alert">Guests are switched off, so this card does not work yet.</p>`}
-    <div id="guest-card" class="card">
+    ${select('Language of the card', chosen, choose, 'language', Object.entries(LANGUAGES))}
+    <div id="guest-card" lang=${chosen} class="card">
       ${name && html`<p>${name}</p>`}
-      <h1>Wish for a song</h1>
-      <p>Join our Wi-Fi, and scan this code.</p>
+      <h1>${t('Wish for a song', {}, chosen)}</h1>
+      <p>${t('Join our Wi-Fi, and scan this code.', {}, chosen)}</p>
       ${code(named || numericOrigin())}
-      ${named && html`<div class="spare"><p>If your phone cannot open it, use this one.</p>${code(numericOrigin())}</div>`}
+      ${
+        named &&
+        html`<div class="spare"><p>${t('If your phone cannot open it, use this one.', {}, chosen)}</p>${code(numericOrigin())}</div>`
+      }
     </div>`;
 }

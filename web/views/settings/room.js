@@ -147,7 +147,7 @@ function NameForm({ room }) {
         station and Home Assistant player, but not the sound device.
       </p>`
     : html`<small>Two running computers with the same name form one room, such as a stereo pair.</small>`;
-  return html`<${Form} verb=${replaced ? 'Replace' : 'Save'} submit=${() => renameRoom(room, replaced ?? text.trim())}>
+  return html`<${Form} verb=${replaced ? 'Replace' : 'Save'} submit=${() => text === room.name || renameRoom(room, replaced ?? text.trim())}>
     ${input('Name of the room', text, setText, { name: 'value', autofocus: true, required: true, pattern: '.*\\S.*' })}
     ${chips.length > 0 && html`<fieldset><legend>Or replace an offline room</legend><div class="chips">${chips}</div></fieldset>`}
     <div role="status">${help}</div>
@@ -174,6 +174,6 @@ export function RoomSettings() {
     ${problemNotes(problemsOfRoom(room))}
     ${replacementNote(room)}
     ${group('Room', isNameFixed ? setting('Name', fixedAt(room.name)) : setting('Name', room.name, askName))}
-    ${!room.speakers.some(speaker => speaker.outdated) && toneGroup(room)}
-    ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}`;
+    ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}
+    ${!room.speakers.some(speaker => speaker.outdated) && toneGroup(room)}`;
 }

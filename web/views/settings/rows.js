@@ -47,7 +47,9 @@ export const toggle = (title, details, isOn, set) => html`<label class="setting"
 /** @param {Question} props */
 function ValueForm({ label, value, help, field, save }) {
   const [{ text }, set] = useFields({ text: String(value ?? '') });
-  return html`<${Form} verb="Save" submit=${() => save(text.trim())}>
+  // Saving an unedited value would undo what somebody else has set meanwhile.
+  const submit = () => text === String(value ?? '') || save(text.trim());
+  return html`<${Form} verb="Save" submit=${submit}>
     ${input(label, text, text => set({ text }), { name: 'value', autofocus: true, ...field })}
     ${help && html`<small>${help}</small>`}
   <//>`;

@@ -4,7 +4,7 @@
 
 import { namedOrigin, numericOrigin } from '../../model/address.js';
 import { expected } from '../../model/commands.js';
-import { problemsOfRoom } from '../../model/problems.js';
+import { isUrgent, problemsOfRoom } from '../../model/problems.js';
 import { linkTo } from '../../model/route.js';
 import { setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
 import { EMPTY_SITE, state } from '../../model/store.js';
@@ -14,12 +14,13 @@ import { pageLink } from '../share.js';
 import { item, openSheet } from '../sheet.js';
 import { backupGroup } from './backup.js';
 import { GuestCard } from './card.js';
+import { LeftOut } from './left-out.js';
 import { Music } from './music.js';
 import { RoomSettings } from './room.js';
 import { ask, group, setting, toggle } from './rows.js';
 
 /** The views below the tab, by the second part of their address. @type {Record<string, () => unknown>} */
-const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard };
+const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard, 'left-out': LeftOut };
 
 /** @param {Site} site */
 function building({ name, max_volume_percent: limit }) {
@@ -78,7 +79,7 @@ function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limi
 /** @param {Room} room */
 function roomRow(room) {
   const versions = new Set(room.speakers.map(speaker => (speaker.version ? `lanradio ${speaker.version}` : 'offline')));
-  const [problem] = problemsOfRoom(room);
+  const [problem] = problemsOfRoom(room).filter(isUrgent);
   const details = [problem && html`<span class="problem">${problem.text}</span>`, dotted(...versions)];
   return setting(room.name, details, linkTo('settings', 'rooms', room.id));
 }

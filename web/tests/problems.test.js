@@ -1,0 +1,42 @@
+// The levels of problems, their places and their remedies.
+
+/** @import { Problem } from '../model/types.js' */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { isUrgent, tabOf, withoutCommand } from '../model/problems.js';
+import { partial, room, show } from './support/site.js';
+
+/** @type {(code: Problem['code'], fields?: Partial<Problem>) => Problem} */
+const problem = (code, fields) => partial({ code, room: null, station: null, ...fields });
+
+test('without a level, only the problems of the library are notes', () => {
+  assert.ok(isUrgent(problem('room_offline')));
+  assert.ok(!isUrgent(problem('files_left_out')));
+  assert.ok(isUrgent(problem('folder_unavailable', { level: 'urgent' })));
+  assert.ok(!isUrgent(problem('room_offline', { level: 'note' })));
+});
+
+test('every note has a place', () => {
+  const problems = [
+    problem('files_left_out'),
+    problem('rule_unheard'),
+    problem('other'),
+    problem('dropouts', { room: 'Bar' }),
+    problem('room_offline', { room: 'Laptop' }),
+  ];
+  show({ problems, rooms: [room('Bar')] });
+  assert.deepEqual(problems.map(tabOf), ['library', 'timetable', 'settings', null, 'rooms']);
+});
+
+test('a remedy beside a button names no command', () => {
+  for (const [remedy, expected] of [
+    ["Remove it in the web page's settings or with lanradio rooms remove 1a2b.", 'Remove it.'],
+    ['Set the time on the web page or with lanradio schedule time, or use NTP.', 'Set the time, or use NTP.'],
+    ['Install ffmpeg; lanradio library shows the paths.', 'Install ffmpeg.'],
+    ['Update lanradio, or choose another with lanradio schedule zone.', 'Update lanradio, or choose another.'],
+  ]) {
+    assert.equal(withoutCommand(remedy), expected);
+  }
+});
