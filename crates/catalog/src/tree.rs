@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::groups::Groups;
-use crate::text::{sort_key, split, split_extension};
+use crate::text::{search_key, sort_key, split, split_extension};
+use crate::texts::Texts;
 use crate::union::{Entry, Union};
 
 #[derive(Debug)]
@@ -14,6 +15,8 @@ pub(crate) struct Tree {
     /// The folders in pre-order: the root first, and each folder before its subfolders.
     nodes: Vec<Node>,
     pub(crate) subfolders: Groups,
+    /// The search key of each folder's name.
+    pub(crate) keys: Texts,
     /// Folder indexes, sorted bytewise by path.
     by_path: Vec<u32>,
     /// Song indexes, sorted bytewise by name within each folder's range.
@@ -74,11 +77,14 @@ impl Tree {
         let mut tree = Tree {
             subfolders: Groups::new(nodes.len(), &parents),
             nodes,
+            keys: Texts::default(),
             by_path: Vec::new(),
             by_name,
             renamed,
         };
         let mut by_path: Vec<u32> = (0..tree.nodes.len() as u32).collect();
+        let key = |folder: &u32| search_key(split(tree.path(union, *folder)).1);
+        tree.keys = by_path.iter().map(key).collect();
         by_path.sort_unstable_by_key(|folder| tree.path(union, *folder));
         tree.by_path = by_path;
         tree

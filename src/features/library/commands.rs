@@ -15,7 +15,7 @@ const WHOLE_LIST: Paging = Paging {
     limit: Some(1_000),
 };
 
-/// The text of `lanradio search`: one line for each song of a page.
+/// The text of `lanradio search`: one line for each song of a page. Playlists and radios are notes, so that scripts read only songs.
 ///
 /// # Errors
 /// If no node answers.
@@ -31,6 +31,13 @@ pub(crate) fn search(
         return Ok(response.verbatim());
     }
     let found = response.parse()?;
+    let playlists = found.playlists.iter().map(|one| ("playlist", &one.name));
+    let radios = found.radios.iter().map(|one| ("radio", &one.name));
+    for (kind, name) in playlists.chain(radios) {
+        client
+            .console
+            .note(&format!("found the {kind} {}", sanitize(name)));
+    }
     match found.offset + found.songs.len() {
         _ if found.songs.is_empty() => client.console.note("no songs found"),
         shown if shown < found.total => client.console.note(&format!(

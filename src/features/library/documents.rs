@@ -50,7 +50,7 @@ pub(crate) struct Source {
     pub(crate) songs: usize,
 }
 
-/// One page of the songs that match a search. Only the first page lists albums, artists and genres.
+/// One page of the songs that match a search. Only the first page lists matches of other kinds.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
@@ -59,14 +59,42 @@ pub(crate) struct Found {
     pub(crate) albums: Vec<Album>,
     /// Up to 12 matching artists.
     pub(crate) artists: Vec<Artist>,
+    /// Up to 12 folders whose own names match.
+    pub(crate) folders: Vec<Folder>,
     /// Up to 12 matching genres.
     pub(crate) genres: Vec<Genre>,
     /// The number of items that were skipped.
     pub(crate) offset: usize,
+    /// Up to 12 matching playlists, whether saved or files.
+    pub(crate) playlists: Vec<FoundPlaylist>,
+    /// Up to 12 matching radios.
+    pub(crate) radios: Vec<FoundRadio>,
     /// The matching songs, the best first.
     pub(crate) songs: Vec<Song>,
     /// The length of the whole list.
     pub(crate) total: usize,
+    /// Up to 12 years with songs, if the query is a year, a decade or a span of years.
+    pub(crate) years: Vec<Year>,
+}
+
+/// A playlist that matches a search.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct FoundPlaylist {
+    /// The playlist's name.
+    pub(crate) name: String,
+    /// The number of its songs.
+    pub(crate) songs: usize,
+}
+
+/// A saved radio that matches a search.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+pub(crate) struct FoundRadio {
+    /// The radio's name.
+    pub(crate) name: String,
 }
 
 /// One page of a list of songs.

@@ -1,4 +1,4 @@
-//! The routes that browse the library. They read its latest catalog, and ask the node's thread only for a client's role.
+//! The routes that browse the library. They read its latest catalog, and ask the node's thread only for roles and saved names.
 
 mod away;
 pub(crate) mod covers;
@@ -20,9 +20,11 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 
 use super::documents::{
-    Album, AlbumContents, AlbumPage, Artist, ArtistPage, Folder, FolderContents, Found, Genre,
-    GenrePage, Song, SongPage, Source, Summary, Year, YearPage,
+    Album, AlbumContents, AlbumPage, Artist, ArtistPage, Folder, FolderContents, Found,
+    FoundPlaylist, FoundRadio, Genre, GenrePage, Song, SongPage, Source, Summary, Year, YearPage,
 };
+use super::playlists::Playlist;
+use super::request::GetSaved;
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
@@ -43,7 +45,7 @@ use selection::Selection;
 const DEFAULT_LIMIT: usize = 100;
 /// The longest page.
 const MAX_LIMIT: usize = 1_000;
-/// The most albums, artists and genres, each, on the first page of a search.
+/// The most matches of each kind other than songs on the first page of a search.
 const SEARCH_GROUPS: usize = 12;
 /// The timeout for reading a file for another node.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -248,28 +250,45 @@ async fn summary(LocalLibrary(library): LocalLibrary, client: RouteClient) -> Re
     })
 }
 
-async fn search(LocalLibrary(library): LocalLibrary, Query(query): Query<SearchQuery>) -> Response {
+async fn search(
+    LocalLibrary(library): LocalLibrary,
+    client: RouteClient,
+    Query(query): Query<SearchQuery>,
+) -> Response {
     let paging = Paging {
         offset: query.offset,
         limit: query.limit,
     };
     let catalog = library.catalog();
     let matches = catalog.search(&query.q);
-    let groups = if paging.offset() == 0 {
-        SEARCH_GROUPS
-    } else {
-        0
-    };
-    json(&Found {
-        albums: first(matches.albums, groups),
-        artists: first(matches.artists, groups),
-        genres: first(matches.genres, groups),
+    let (total, songs) = paging.page(matches.songs.iter().copied());
+    let page = Found {
         offset: paging.offset(),
-        total: matches.songs.len(),
-        songs: paging
-            .select(matches.songs.into_iter())
-            .map(Song::from)
-            .collect(),
+        songs,
+        total,
+        ..Found::default()
+    };
+    if page.offset > 0 {
+        return json(&page);
+    }
+    // The library can be searched even while the node is too busy to answer.
+    let saved = client.call(GetSaved).await.unwrap_or_default();
+    let playlists = matches.among(Playlist::all(&catalog, &saved), |one| one.name(&saved));
+    let radios = matches.among(saved.radios.iter(), |radio| radio.name.as_str());
+    json(&Found {
+        albums: first(matches.albums, Album::from),
+        artists: first(matches.artists, Artist::from),
+        folders: first(matches.folders, Folder::from),
+        genres: first(matches.genres, Genre::from),
+        playlists: first(playlists, |one| FoundPlaylist {
+            name: one.name(&saved).into(),
+            songs: one.song_count(),
+        }),
+        radios: first(radios, |radio| FoundRadio {
+            name: radio.name.clone(),
+        }),
+        years: first(matches.years, |(year, songs)| Year { songs, year }),
+        ..page
     })
 }
 
@@ -432,7 +451,11 @@ fn start(library: &SiteLibrary, input: Input) -> Response {
     }
 }
 
-/// The documents of the first items of a list.
-fn first<T, D: From<T>>(items: Vec<T>, count: usize) -> Vec<D> {
-    items.into_iter().take(count).map(D::from).collect()
+/// The documents of a search's best matches of one kind.
+fn first<T, D>(items: Vec<T>, document: impl Fn(T) -> D) -> Vec<D> {
+    items
+        .into_iter()
+        .take(SEARCH_GROUPS)
+        .map(document)
+        .collect()
 }

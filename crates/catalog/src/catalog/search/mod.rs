@@ -9,9 +9,10 @@ mod pattern;
 use std::cmp::Reverse;
 
 use super::Catalog;
-use super::views::{Album, Artist, Genre, Song};
+use super::views::{Album, Artist, Folder, Genre, Song};
 use crate::credits::Credits;
 use crate::text::{cut, fold, is_all_punctuation, is_punctuation, search_key};
+use crate::texts::Texts;
 use crate::union::Name;
 use crate::years::{Years, year_of_song};
 use pattern::{Fit, Pattern};
@@ -49,6 +50,12 @@ pub struct Matches<'a> {
     pub artists: Vec<Artist<'a>>,
     /// The genres that have every word in their name.
     pub genres: Vec<Genre<'a>>,
+    /// The folders that have every word in their own name.
+    pub folders: Vec<Folder<'a>>,
+    /// The years that the whole query names, in ascending order, each with the number of its songs.
+    pub years: Vec<(u16, usize)>,
+    /// The folded query.
+    text: String,
 }
 
 /// The sort key of a result. The fields are in order of importance.
@@ -98,8 +105,8 @@ struct Fits {
 }
 
 impl Catalog {
-    /// Finds the songs, albums, artists and genres that match every word of `text`, ignoring case, accents and punctuation. A word also
-    /// matches part of a longer word. If there are few such songs, the matches with one mistake follow.
+    /// Finds the songs, albums, artists, genres and folders that match every word of `text`, ignoring case, accents and punctuation. A word
+    /// also matches part of a longer word. If there are few such songs, the matches with one mistake follow.
     ///
     /// Exact titles rank first, and then available results. Beyond that, titles score higher than artists, albums, genres and paths, and
     /// whole words higher than parts of words.
@@ -123,6 +130,15 @@ impl Catalog {
             matches.artists.extend(near.artists);
             matches.genres.extend(near.genres);
         }
+        if let Ok(years) = text.parse::<Years>() {
+            matches.years = self
+                .years()
+                .filter(|(year, _)| years.contains(*year))
+                .collect();
+        }
+        matches.text = text;
+        let folders = matches.among_keys(&self.tree.keys).into_iter();
+        matches.folders = folders.map(|at| Folder::new(self, at)).collect();
         matches
     }
 
@@ -140,10 +156,10 @@ impl Catalog {
             (0..self.albums.list.len() as u32).filter_map(|album| query.album(self, album));
         Matches {
             songs: self.best_first(songs, Song::new),
-            exact_songs: 0,
             albums: self.best_first(albums, Album::new),
             artists: self.best_first(query.names(self, &self.artists), Artist::new),
             genres: self.best_first(query.names(self, &self.genres), Genre::new),
+            ..Matches::default()
         }
     }
 
@@ -158,6 +174,33 @@ impl Catalog {
             .iter()
             .map(|ranking| view(self, ranking.index))
             .collect()
+    }
+}
+
+impl Matches<'_> {
+    /// Applies the same search to the names of things outside the catalog, such as radios. The best match comes first.
+    pub fn among<'n, T: Copy>(
+        &self,
+        items: impl Iterator<Item = T>,
+        name: impl Fn(T) -> &'n str,
+    ) -> Vec<T> {
+        let items: Vec<T> = items.collect();
+        let keys = items.iter().map(|item| search_key(name(*item))).collect();
+        let found = self.among_keys(&keys).into_iter();
+        found.map(|at| items[at as usize]).collect()
+    }
+
+    fn among_keys(&self, keys: &Texts) -> Vec<u32> {
+        let allows_mistake = self.exact_songs < FEW_SONGS;
+        let found = rank_keys(&self.text, keys, allows_mistake);
+        if found.is_empty() && self.text.contains(is_punctuation) {
+            return rank_keys(
+                &self.text.replace(is_punctuation, " "),
+                keys,
+                allows_mistake,
+            );
+        }
+        found
     }
 }
 
@@ -316,6 +359,39 @@ impl Word {
     fn fit(&self, name: Name) -> Fit {
         self.volumes[name.volume as usize].names[name.index as usize]
     }
+}
+
+/// The indexes of the keys that have every word of `text`: exact matches first, then whole words, then short names.
+fn rank_keys(text: &str, keys: &Texts, allows_mistake: bool) -> Vec<u32> {
+    let phrase = search_key(text);
+    let words = words_in(&phrase);
+    let allows_mistake = allows_mistake && words.concat().chars().count() >= MIN_NEAR_LETTERS;
+    let fits = Vec::from_iter(words.iter().map(|word| {
+        let near = Pattern::near(word).filter(|_| allows_mistake);
+        (
+            Pattern::Exact(word).fits(keys),
+            near.map(|near| near.fits(keys)),
+        )
+    }));
+    let ranking = |index: u32| {
+        let mut is_near = false;
+        let mut points = 0;
+        for (exact, near) in &fits {
+            let mut fit = exact[index as usize];
+            if fit == Fit::Absent && !is_near {
+                is_near = true;
+                fit = near.as_ref()?[index as usize];
+            }
+            if fit == Fit::Absent {
+                return None;
+            }
+            points += TITLE_POINTS[fit as usize];
+        }
+        (points > 0).then(|| (is_near, Reverse(points), keys.get(index).len(), index))
+    };
+    let mut rankings: Vec<_> = (0..keys.len()).filter_map(ranking).collect();
+    rankings.sort_unstable();
+    rankings.into_iter().map(|(.., index)| index).collect()
 }
 
 /// The words of a search key that a result must have.

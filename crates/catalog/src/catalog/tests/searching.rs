@@ -95,3 +95,48 @@ fn genre_is_found_by_a_part_of_its_name() {
     assert_eq!(paths(catalog.search("hip hop").songs), ["a.mp3"]);
     assert_eq!(paths(catalog.search("rock").songs), ["b.mp3"]);
 }
+
+#[test]
+fn folder_is_found_by_its_own_name() {
+    let catalog = catalog(&["Early Mornings/a|A", "Café/Morning/Disc 1/b|B", "c|Morning"]);
+    for (text, expected) in [
+        ("morning", &["Café/Morning", "Early Mornings"][..]),
+        ("mornign", &["Café/Morning"]),
+        ("CAFE", &["Café"]),
+        ("", &[]),
+    ] {
+        let folders = catalog.search(text).folders;
+        assert_eq!(
+            Vec::from_iter(folders.iter().map(Folder::path)),
+            expected,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn years_are_found_by_a_year_or_a_decade() {
+    let catalog = catalog(&["a|A||||||1961", "b|B||||||1969", "c|C||||||1970"]);
+    assert_eq!(catalog.search("1970").years, [(1970, 1)]);
+    assert_eq!(catalog.search("60s").years, [(1961, 1), (1969, 1)]);
+    assert!(catalog.search("1971").years.is_empty());
+}
+
+#[test]
+fn other_names_are_matched_as_forgivingly_as_songs() {
+    let names = ["Crunch", "Sunday brunch", "Brunch", "Été & Co", "Radio 1"];
+    let catalog = Catalog::default();
+    for (text, expected) in [
+        ("brunch", &["Brunch", "Sunday brunch", "Crunch"][..]),
+        ("brunhc sun", &["Sunday brunch"]),
+        ("sundaybrunch", &["Sunday brunch"]),
+        ("ete and co", &["Été & Co"]),
+        ("radio-1", &["Radio 1"]),
+        ("radio 2", &[]),
+        ("sundya brunhc", &[]),
+        (" ", &[]),
+    ] {
+        let found = catalog.search(text).among(names.into_iter(), |name| name);
+        assert_eq!(found, expected, "{text}");
+    }
+}
