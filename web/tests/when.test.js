@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { formatWhen, parseWeekdays, parseWhen, whenInWords } from '../model/timetable/when.js';
+import { byKindOfDay, formatWhen, parseWeekdays, parseWhen, whenInWords } from '../model/timetable/when.js';
 
 test('a range of weekdays may cross the weekend', () => {
   assert.deepEqual(parseWeekdays('sat-mon,wed'), ['mon', 'wed', 'sat', 'sun']);
@@ -33,4 +33,10 @@ test('the words name the kind of day', () => {
   });
   assert.equal(whenInWords('holiday 08:00').days, 'Holidays');
   assert.equal(whenInWords('any daily 08:00').days, 'Every day, special days too');
+});
+
+test('rules are grouped by their kind of day', () => {
+  const rules = ['2027-03-01 07:00', 'short daily 08:30', 'mon-fri 08:30', 'any daily 09:00', 'sat 10:00'].map(when => ({ when }));
+  const groups = byKindOfDay(rules).map(({ heading, rules }) => `${heading}: ${rules.length}`);
+  assert.deepEqual(groups, ['Normal days: 2', 'Normal and special days: 1', 'Short days: 1', 'Certain dates: 1']);
 });

@@ -9,33 +9,41 @@ use testkit::{Process, Studio};
 use super::browser::Browser;
 
 /// Starts a room. It avoids the usual page ports: when a room is killed, a node of another test would take its port and answer instead.
-fn room(studio: &Studio, name: &str, flags: &str) -> Process {
+pub(super) fn room(studio: &Studio, name: &str, flags: &str) -> Process {
     studio.listener(&format!(
         "listen --output null --page 127.0.0.1:0 --name {name} {flags}"
     ))
 }
 
 /// Opens a section of the tab on a phone that is set to the time zone of Tokyo.
-fn open(studio: &Studio, room: &Process, section: &str) -> Browser {
+pub(super) fn open(studio: &Studio, room: &Process, section: &str) -> Browser {
     let mut driver = std::process::Command::new("chromedriver");
     driver.env("TZ", "Asia/Tokyo");
     let url = format!("{}/#/timetable/{section}", room.page());
     Browser::open_with(driver, &studio.dir, &url)
 }
 
-fn schedule(studio: &Studio) -> Value {
+pub(super) fn schedule(studio: &Studio) -> Value {
     serde_json::from_slice(&studio.run("schedule --json").exits(0).stdout).unwrap()
 }
 
-fn add(studio: &Studio, when: &str, flags: &str) {
+pub(super) fn add(studio: &Studio, when: &str, flags: &str) {
     let words = ["schedule", "add", when].into_iter();
     let command = studio.command(words.chain(flags.split(' ')));
     Process::spawn(command).finish().exits(0);
 }
 
-fn choose_file(studio: &Studio, phone: &Browser, name: &str, text: &str) {
+pub(super) fn choose_file(studio: &Studio, phone: &Browser, name: &str, text: &str) {
     fs::write(studio.path(name), text).unwrap();
     phone.enter("[name=file]", studio.path(name).to_str().unwrap());
+}
+
+/// Searches for the music of the rule in the open form, and picks it under a heading such as `Folders`.
+#[track_caller]
+pub(super) fn pick_music(phone: &Browser, heading: &str, name: &str) {
+    phone.set("[name=music]", name);
+    phone.click_on(&format!("$$('#music [aria-label={heading}] button').find(row => row.querySelector('b')?.textContent === {name:?})"));
+    phone.wait("!$('[name=music]')");
 }
 
 #[test]
@@ -59,7 +67,7 @@ fn bell_is_added_with_its_sound_then_disabled_removed_and_put_back() {
     let shown = [
         "08:05",
         "<b>Period 1",
-        "Normal days, Mon–Thu · ding.wav · <i>hall",
+        "Plays ding.wav in <i>hall · Normal days, Mon–Thu",
     ];
     phone.shows("#rules :is(.time, b, small)", &shown);
     let added = schedule(&studio);
@@ -109,11 +117,12 @@ fn editing_a_rule_changes_nothing_else_in_it() {
     let mut expected = without_ids(schedule(&studio));
     phone.wait(&format!("$$('#rules li').length === {}", rules.len()));
     for place in 0..rules.len() {
-        phone.click(&format!("#rules li:nth-child({}) button", place + 1));
+        let row = format!("$$('#rules li')[{place}]");
+        phone.click_on(&format!("{row}.querySelector('button')"));
         phone.tap("Edit");
         phone.enter("[name=label]", "named");
         phone.save();
-        phone.shows(&format!("#rules li:nth-child({}) b", place + 1), &["named"]);
+        phone.wait(&format!("{row}.querySelector('b').textContent === 'named'"));
         expected[place]["label"] = json!("named");
     }
     assert_eq!(without_ids(schedule(&studio)), expected);
@@ -169,6 +178,7 @@ fn sheet_is_previewed_and_replacing_all_rules_is_confirmed() {
     add(&studio, "short 08:10", "--announce bell --label Old");
     let phone = open(&studio, &hall, "rules");
     phone.shows("#rules b", &["Usual", "Old"]);
+    phone.shows("#rules h2", &["Normal days", "Short days"]);
     let start = |replace| {
         phone.tap("More for the timetable");
         phone.tap("Import rules from a spreadsheet");
@@ -219,14 +229,12 @@ fn calendar_is_previewed_and_its_titles_are_mapped() {
     let phone = open(&studio, &hall, "days");
     phone.tap("Import holidays");
     choose_file(&studio, &phone, "term.ics", &calendar);
-    let lost = [
-        "<u>Break: 2 Mar 2099",
-        "Photos: 3 Mar 2099",
-        "A Day: 4 Mar 2099",
-    ];
-    phone.shows("#silenced-days span", &lost);
+    phone.shows("#titles .choice b", &["<u>Break", "Photos", "A Day"]);
+    let lost = [2, 3, 4].map(|day| format!("{day} Mar 2099No bells on 1 day"));
+    phone.shows("#titles .choice small", &[&lost[0], &lost[1], &lost[2]]);
+    phone.wait("!$('dialog .alert, #silenced-days')");
     phone.set("[name='title:Photos']", "ignore");
-    phone.shows("#silenced-days span", &[lost[0], lost[2]]);
+    phone.shows("#titles .choice small", &[&lost[0], "3 Mar 2099", &lost[2]]);
     phone.set("[name='title:A Day']", "\tnew");
     phone.enter("[name='new-type:A Day']", "a");
     phone.wait("$('#import-warnings').textContent.includes('Nothing rings on a days')");
@@ -254,7 +262,7 @@ fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
     studio.run("schedule zone America/New_York").exits(0);
     add(&studio, "daily 12:00", "--announce bell");
     phone.shows("#next b", &["12:00 bell"]);
-    phone.tap("No bells today");
+    phone.tap("Silence today’s bells");
     phone.shows("#silence", &["Turn the bells back on"]);
     assert_eq!(
         schedule(&studio)["silent_days"].as_array().unwrap().len(),
@@ -289,10 +297,12 @@ fn today_warns_of_a_room_that_is_down_while_bells_ring() {
     gym.signal(Signal::SIGKILL);
     phone.tap("Today");
     phone.wait("$('#missed').textContent.includes('1 room did not report')");
+    phone.tap("Log");
+    phone.wait("$$('#log .outcome').some(outcome => outcome.textContent === 'Rang in hall')");
 }
 
 #[test]
-fn guest_sees_the_log_and_the_alarm_but_no_controls() {
+fn guest_sees_the_alarm_but_no_timetable() {
     let studio = Studio::new();
     studio.run("key").exits(0);
     let hall = room(&studio, "hall", "--clock trusted");
@@ -301,10 +311,7 @@ fn guest_sees_the_log_and_the_alarm_but_no_controls() {
     let phone = Browser::open(&studio.dir, &hall.page());
     phone.wait("$('.invitation')");
     phone.wait("!performance.getEntriesByType('resource').some(({ name }) => /timetable\\/|schedule/.test(name))");
-    phone.tap("Timetable");
-    phone.wait("$('#next') && !$('#silence, .title button, .entry button')");
-    phone.tap("Log");
-    phone.wait("$('#log .outcome').textContent === 'Rang in hall'");
+    phone.wait("$('#tabs a') && !$('#tabs [href*=timetable]')");
     studio.run("alarm siren").exits(0);
     phone.wait("$('#alarm') && !$('#alarm button')");
 }

@@ -63,3 +63,12 @@ export const deviceDate = () => dateOf(onDevice(new Date()));
  * @param {string} at
  */
 export const hasDeviceOffset = at => onDevice(new Date(at)).slice(0, 16) === at.slice(0, 16);
+
+const rangeFormat = new Intl.DateTimeFormat('en-GB', { timeZone: 'UTC', day: 'numeric', month: 'short', year: 'numeric' });
+
+/**
+ * "15–19 Feb 2027", or a single date if both are the same.
+ * @param {string} from
+ * @param {string} to
+ */
+export const dateSpan = (from, to) => rangeFormat.formatRange(Date.parse(from), Date.parse(to));

@@ -10,7 +10,7 @@ import { confirmChange } from './schedule.js';
 
 /**
  * `days` and `announce` are for rows that have none. `replace` is the parameter that removes other rules, or empty.
- * @typedef {{ file: File, days?: string, announce?: string, replace: string }} Sheet
+ * @typedef {{ file: File, days: string, announce?: string, replace: string, ignoresUnknown: boolean }} Sheet
  */
 /**
  * `type` is for titles without a choice, and `name` for the calendar. The node decides where they are empty.
@@ -25,9 +25,9 @@ export const IGNORE = 'ignore';
  * @param {Sheet} sheet
  * @returns {Promise<SheetImport>}
  */
-function sendSheet(route, { file, replace, days, announce }) {
+function sendSheet(route, { file, replace, days, announce, ignoresUnknown }) {
   const replacing = { replace: replace === 'replace', replace_types: replace === 'replace_types' };
-  return upload(postFile(route, file, { days, announce, zone: deviceZone(), ...replacing }));
+  return upload(postFile(route, file, { days, announce, ignore_unknown: ignoresUnknown, zone: deviceZone(), ...replacing }));
 }
 
 /**
@@ -40,8 +40,11 @@ function sendCalendar(route, { file, type, name, choices }) {
   return upload(postFile(route, file, { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map }));
 }
 
-/** @param {Sheet} sheet */
-export const previewRules = sheet => sendSheet('schedule/import/preview', sheet);
+/**
+ * A preview lists the unknown columns instead of failing, so that the form can offer to ignore them.
+ * @param {Sheet} sheet
+ */
+export const previewRules = sheet => sendSheet('schedule/import/preview', { ...sheet, ignoresUnknown: true });
 
 /** @param {Calendar} calendar */
 export const previewCalendar = calendar => sendCalendar('schedule/holidays/preview', calendar);

@@ -11,6 +11,7 @@ import { call, fetchOnce, Refusal } from '../node.js';
 import { get, post, postFile, withId } from '../requests.js';
 import { notify } from '../store.js';
 import { dayName, deviceZone } from './dates.js';
+import { merge, mergeRule } from './edits.js';
 import { daysInWords } from './when.js';
 import { wordsFor } from './words.js';
 
@@ -85,7 +86,7 @@ const submit = request => call(withId(request));
  * What a rule plays or sets.
  * @param {Rule} rule
  */
-export const actionOf = ({ announce, play, volume }) => announce ?? (play === ALL_SONGS ? 'All songs' : play) ?? `Volume ${volume} %`;
+const actionOf = ({ announce, play, volume }) => announce ?? (play === ALL_SONGS ? 'All songs' : play) ?? `Volume ${volume} %`;
 
 /** @param {Rule} rule */
 export const nameOf = rule => rule.label || actionOf(rule);
@@ -114,11 +115,17 @@ export async function addRule(fields) {
 }
 
 /**
- * @param {Rule} rule
- * @param {RuleFields} fields
+ * Changes only the fields that were edited.
+ * @param {string} id
+ * @param {RuleFields} opened What the form would have saved when it was opened.
+ * @param {RuleFields} edited
  */
-export const changeRule = async (rule, fields) =>
-  confirmChange('Saved the rule', withNewWarnings(await submit(post('schedule/change', { ...fields, rule: rule.id }))));
+export async function changeRule(id, opened, edited) {
+  const current = (await readSchedule({ days: 1 })).byId.get(id);
+  if (!current) throw new Error('Somebody has removed this rule in the meantime.');
+  const fields = mergeRule(opened, edited, fieldsOf(current));
+  return confirmChange('Saved the rule', withNewWarnings(await submit(post('schedule/change', { ...fields, rule: id }))));
+}
 
 /** @param {Rule} rule */
 export const removeRule = rule =>
@@ -153,15 +160,26 @@ export function silence(schedule, date, on) {
 
 /**
  * @param {string[]} days
- * @param {string} type
- * @param {string} label
- * @param {SpecialDay} [replaced]
+ * @param {{ type: string, label: string }} edited
+ * @param {SpecialDay} [replaced] As it was when the form was opened. Only the fields that were edited change.
  */
-export async function saveDays(days, type, label, replaced) {
+export async function saveDays(days, edited, replaced) {
+  const { type, label } = replaced ? await mergeDay(replaced, edited) : edited;
   const response = await submit(post('schedule/day', { days, type, label }));
   if (replaced && !days.includes(replaced.days)) await submit(post('schedule/remove-day', { days: [replaced.days] }));
   // The form has already said that another type may have no rules. A holiday's warnings name the days that it takes or leaves.
   return confirmChange('Saved the special day', type === 'holiday' ? withNewWarnings(response) : {});
+}
+
+/**
+ * @param {SpecialDay} opened
+ * @param {{ type: string, label: string }} edited
+ */
+async function mergeDay(opened, edited) {
+  const current = (await readSchedule({ days: 1 })).special_days.find(({ days }) => days === opened.days);
+  if (!current) throw new Error('Somebody has moved or removed this special day in the meantime. Close the form, and check the list.');
+  const [before, now] = [opened, current].map(({ type, label }) => ({ type, label: label ?? '' }));
+  return merge([['type'], ['label']], before, edited, now);
 }
 
 /** @param {SpecialDay} special */

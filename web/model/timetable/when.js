@@ -47,7 +47,7 @@ export function parseDates(text) {
 export const formatDates = ({ from, to }) => (to && to !== from ? `${from}..${to}` : from);
 
 /** @param {string} text */
-function split(text) {
+export function splitWhen(text) {
   const [, prefix = '', start, end = '', interval = ''] = text.match(WHEN) ?? [];
   const words = prefix.split(' ').filter(Boolean);
   const last = words[words.length - 1] ?? '';
@@ -60,7 +60,7 @@ function split(text) {
  * @returns {When | null}
  */
 export function parseWhen(text) {
-  const { type, days = 'daily', start, end, interval } = split(text);
+  const { type, days = 'daily', start, end, interval } = splitWhen(text);
   const dates = parseDates(days);
   const [isInMinutes, hours = 0, minutes = 0] = interval.match(/^(?:(\d+)h)?(?:(\d+)m)?$/) ?? [];
   if (!start || type.includes(' ') || (dates && type) || isInMinutes === undefined) return null;
@@ -94,9 +94,26 @@ export function daysInWords(days) {
  * @param {string} text
  */
 export function whenInWords(text) {
-  const { type, days = 'daily', start, end, interval } = split(text);
+  const { type, days = 'daily', start, end, interval } = splitWhen(text);
   if (!start) return { start: '', rest: '', days: text };
   const kind = type === ANY ? 'special days too' : type ? `${typeName(type)}s` : !parseDates(days) && 'Normal days';
   const parts = type === ANY ? [daysInWords(days), kind] : [kind, (!kind || days !== 'daily') && daysInWords(days)];
   return { start, rest: end && `${interval && `every ${interval} `}until ${end}`, days: parts.filter(Boolean).join(', ') };
+}
+
+/**
+ * Sorts rules under headings for their kinds of day: normal days first, and dates last.
+ * @template {{ when: string }} T
+ * @param {T[]} rules
+ */
+export function byKindOfDay(rules) {
+  const [normal, any, dated] = ['Normal days', 'Normal and special days', 'Certain dates'];
+  const headings = rules.map(({ when }) => {
+    const { type, days = '' } = splitWhen(when);
+    if (type) return type === ANY ? any : `${typeName(type)}s`;
+    return parseDates(days) ? dated : normal;
+  });
+  const order = new Set([normal, any, ...headings.filter(heading => heading !== dated).sort(), dated]);
+  const groups = [...order].map(heading => ({ heading, rules: rules.filter((_, at) => headings[at] === heading) }));
+  return groups.filter(group => group.rules.length);
 }

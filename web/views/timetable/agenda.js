@@ -29,7 +29,10 @@ import { openDay } from './days.js';
 import { MissedToday } from './log.js';
 import { detailsOf, entry, LongList, noRules, openRuleMenu } from './rules.js';
 
-/** @typedef {Occurrence & { until?: string }} Block An event, with the end of its span if that is on the same day. */
+/**
+ * An event, with the end of its span if that is on the same day. With `times`, it stands for that many events, the last at `until`.
+ * @typedef {Occurrence & { until?: string, times?: number }} Block
+ */
 
 /** On a screen that is this wide, the days of the week stand side by side and start open. */
 const WIDE = '(min-width: 1200px)';
@@ -72,6 +75,35 @@ function blocksOf({ events }) {
 }
 
 /**
+ * Makes one block of each announcement that repeats.
+ * @param {Schedule} schedule
+ * @param {Block[]} blocks
+ */
+function folded({ byId }, blocks) {
+  /** @type {Map<string | Block, Block>} */
+  const kept = new Map();
+  for (const block of blocks) {
+    const key = byId.get(block.rule)?.announce ? block.rule : block;
+    const first = kept.get(key);
+    kept.set(key, first ? { ...first, until: block.at, times: (first.times ?? 1) + 1 } : block);
+  }
+  return [...kept.values()];
+}
+
+/**
+ * For the music that is due now, whether it plays. Staff may have chosen something else.
+ * @param {Schedule} schedule
+ * @param {Block} block
+ */
+function statusOf(schedule, { rule, edge, at, until }) {
+  const station = state.site.stations.find(({ hours }) => hours?.rule === rule);
+  const isPast = (/** @type {string} */ time) => Date.parse(time) <= siteNow(schedule);
+  const isDue = edge === 'end' ? !isPast(at) : isPast(at) && !(until && isPast(until));
+  if (!station || !isDue || dateOf(at) !== schedule.today) return null;
+  return html`<mark>${station.hours?.playing && !station.paused ? 'Playing' : 'Not playing now'}</mark>`;
+}
+
+/**
  * @param {Schedule} schedule
  * @param {Block} block
  */
@@ -90,8 +122,8 @@ function eventList(schedule, day, blocks) {
       entry({
         key: `${block.at} ${block.rule} ${block.edge}`,
         time: timeOf(block.at),
-        title: titleOf(rule, block),
-        details: dotted(block.until && `until ${timeOf(block.until)}`, detailsOf(rule)),
+        title: titleOf(rule, block) + (block.times ? `, ${count(block.times, 'time')}` : ''),
+        details: [statusOf(schedule, block), detailsOf(rule, block.until && `until ${timeOf(block.until)}`)],
         open: () => openRuleMenu(schedule, rule),
         class: isOver(schedule, block) ? 'over' : '',
       })
@@ -133,7 +165,7 @@ export function Today({ schedule }) {
   const day = schedule.days.find(day => day.date === schedule.today);
   if (!schedule.rules.length) return noRules();
   if (!day) return html`<p class="hint">Today’s events appear once the site knows the time.</p>`;
-  const [blocks, { one, none }] = [blocksOf(day), schedule.words];
+  const [blocks, { one }] = [blocksOf(day), schedule.words];
   const hidden = new Set(showsPast ? [] : blocks.filter(block => isOver(schedule, block)).slice(0, -MOST_PAST));
   const hasSounds = schedule.rules.some(rule => rule.announce !== null);
   const toggle = { id: 'silence', class: pendingIf(change => change.route === 'schedule/silence') };
@@ -146,7 +178,7 @@ export function Today({ schedule }) {
         (hasSounds || day.silent) &&
         button(
           day.silent ? 'loud' : 'muted',
-          day.silent ? `Turn the ${one}s back on` : `${none} today`,
+          day.silent ? `Turn the ${one}s back on` : `Silence today’s ${one}s`,
           () => silence(schedule, day.date, !day.silent),
           toggle,
         )
@@ -170,7 +202,7 @@ export function Today({ schedule }) {
  */
 const openDayMenu = (schedule, day) =>
   openSheet(dayName(day.date), kindOf(schedule, day), () => [
-    item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `${schedule.words.none} on this day`, () =>
+    item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `Silence this day’s ${schedule.words.one}s`, () =>
       silence(schedule, day.date, !day.silent),
     ),
     item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
@@ -196,7 +228,7 @@ function DayCard({ schedule, day }) {
         iconButton('more', `More for ${dayName(date)}`, () => openDayMenu(schedule, day), { 'aria-haspopup': 'dialog' })
       }
     </header>
-    ${isOpen && eventList(schedule, day, blocks)}
+    ${isOpen && eventList(schedule, day, folded(schedule, blocks))}
   </li>`;
 }
 

@@ -46,7 +46,8 @@ function DayForm({ schedule, days, special }) {
   const { isWeekly, weekdays, type, newType, label } = draft;
   const submit = () => {
     if (isWeekly && !weekdays.length) throw new Error('Choose at least one weekday.');
-    return saveDays(isWeekly ? weekdays : [formatDates(draft)], type === NEW_TYPE ? newType.trim() : type, label.trim(), special);
+    const edited = { type: type === NEW_TYPE ? newType.trim() : type, label: label.trim() };
+    return saveDays(isWeekly ? weekdays : [formatDates(draft)], edited, special);
   };
   return html`<${Form} class="long" verb="Save" submit=${submit}>
     ${chipGroup(

@@ -4,29 +4,27 @@
 /** @import { Sheet } from '../../model/timetable/imports.js' */
 /** @import { CalendarImport, CalendarTitle, Rule, Schedule, SheetImport } from '../../model/timetable/types.js' */
 
-import { count, dotted } from '../../model/text.js';
-import { fullDate } from '../../model/timetable/dates.js';
+import { count, dotted, isSameName } from '../../model/text.js';
+import { dateSpan } from '../../model/timetable/dates.js';
 import { IGNORE, importCalendar, importRules, previewCalendar, previewRules } from '../../model/timetable/imports.js';
 import { dayTypesOf } from '../../model/timetable/schedule.js';
 import { capital, daysInWords, typeName, WEEKDAYS } from '../../model/timetable/when.js';
 import { html, useRef } from '../../vendor.js';
-import { fileField, input, select, useFields } from '../fields.js';
+import { checkbox, fileField, input, select, useFields } from '../fields.js';
 import { useLoad } from '../loading.js';
-import { button } from '../parts.js';
+import { button, withValue, words } from '../parts.js';
 import { closeSheet, Form, openSheet } from '../sheet.js';
 import { NEW_TYPE, SoundField, weekdayChips } from './fields.js';
 import { describe, entry, LongList } from './rules.js';
 
 const SHEET_FILES = '.xlsx,.csv,.tsv,.txt,text/csv,application/vnd.openxmlformats-officedocument.spreadsheetml.sheet';
-/** The node's own defaults. They are not sent, because a node that is given defaults accepts more empty cells. */
+/** The node's own defaults. The sound is not sent, because a node that is given one also rings it in rows that lack their music. */
 const DEFAULTS = { weekdays: WEEKDAYS.slice(0, 5), announce: 'bell' };
 const REPLACING = [
   ['', 'Keep them all'],
   ['replace_types', 'Replace those for the kinds of day in the file'],
   ['replace', 'Replace them all'],
 ];
-/** The most dates and ranges that are shown beside a title. */
-const MOST_TITLE_DAYS = 3;
 
 /**
  * Loads a preview, and again whenever the form changes.
@@ -66,11 +64,10 @@ function usePreview(file, fields, load) {
  * @param {string} id
  * @param {string} heading
  * @param {string[]} lines
- * @param {string} kind
  */
-const note = (id, heading, lines, kind = '') =>
+const note = (id, heading, lines) =>
   lines.length > 0 &&
-  html`<div id=${id} class="note stack ${kind}">
+  html`<div id=${id} class="note stack">
     <b>${heading}</b>${lines.map(line => html`<span class="words">${line}</span>`)}
   </div>`;
 
@@ -100,6 +97,21 @@ const sheetPreview = preview => html`
   ${ruleList('added-rules', 'add', preview.added_rules)}`;
 
 /**
+ * @param {string[]} columns
+ * @param {boolean} areIgnored
+ * @param {(areIgnored: boolean) => unknown} set
+ */
+const unknownColumns = (columns, areIgnored, set) =>
+  columns.length > 0 &&
+  html`<div id="unknown-columns" class="note">
+    ${words(
+      `${count(columns.length, 'unknown column')}: ${columns.map(name => `“${name}”`).join(', ')}`,
+      'To use a column, give it one of the headings start, end, days, day type, sound, rooms and label, and choose the file again.',
+    )}
+    ${checkbox(columns.length > 1 ? 'Ignore these columns' : 'Ignore this column', areIgnored, set, { required: true })}
+  </div>`;
+
+/**
  * Imports a spreadsheet, but asks first if it replaces all rules and some would be lost.
  * @param {Sheet} sheet
  */
@@ -120,15 +132,21 @@ async function importOrAsk(sheet) {
 
 /** @param {{ schedule: Schedule }} props */
 function SheetForm({ schedule }) {
-  const [{ file, weekdays, announce, replace }, set] = useFields({ file: /** @type {File | null} */ (null), ...DEFAULTS, replace: '' });
+  const [{ file, weekdays, announce, replace, ignoresUnknown }, set] = useFields({
+    file: /** @type {File | null} */ (null),
+    ...DEFAULTS,
+    replace: '',
+    ignoresUnknown: false,
+  });
   const days = weekdays.join();
   const sheetOf = (/** @type {File} */ file) => {
     if (!days) throw new Error('Choose at least one weekday.');
-    return { file, replace, ...(days !== DEFAULTS.weekdays.join() && { days }), ...(announce !== DEFAULTS.announce && { announce }) };
+    return { file, replace, days, ignoresUnknown, ...(announce !== DEFAULTS.announce && { announce }) };
   };
   const { preview, status, isRefused, reload } = usePreview(file, [days, announce, replace], async file => previewRules(sheetOf(file)));
   return html`<${Form} class="long" verb="Import" submit=${() => (isRefused ? reload() : file && importOrAsk(sheetOf(file)))}>
-    ${fileField('Spreadsheet (.xlsx or CSV)', SHEET_FILES, file => set({ file }))}
+    ${fileField('Spreadsheet (.xlsx or CSV)', SHEET_FILES, file => set({ file, ignoresUnknown: false }))}
+    ${unknownColumns(preview?.unknown_columns ?? [], ignoresUnknown, ignoresUnknown => set({ ignoresUnknown }))}
     <small>A column of times is enough. Rows that name no days or no sound get these:</small>
     ${weekdayChips(weekdays, weekdays => set({ weekdays }))}
     <${SoundField} sounds=${schedule.sounds} value=${announce} set=${(/** @type {string} */ announce) => set({ announce })} />
@@ -140,26 +158,30 @@ function SheetForm({ schedule }) {
   <//>`;
 }
 
-/** @param {string[]} days */
-function someDays(days) {
-  const more = days.length - MOST_TITLE_DAYS;
-  return days.slice(0, MOST_TITLE_DAYS).map(daysInWords).join(', ') + (more > 0 ? ` and ${more} more` : '');
+/**
+ * The first and the last of some dates and ranges, as in "12 times, 1 Feb – 28 Jun 2027".
+ * @param {string[]} days
+ */
+function rangeOf(days) {
+  const dates = days.flatMap(range => range.split('..')).sort();
+  return `${days.length > 1 ? `${count(days.length, 'time')}, ` : ''}${dateSpan(dates[0], dates[dates.length - 1])}`;
 }
 
 /** @param {string} title */
 const titled = title => title || 'No title';
 
 /**
- * The days that lose their bells, and those that the calendar no longer has.
+ * The changes that belong to no title's row: other days that lose their bells, and days that the calendar no longer has.
  * @param {Schedule} schedule
  * @param {CalendarImport} preview
  */
 const changedDays = (schedule, preview) => [
   note(
     'silenced-days',
-    `These days lose their ${schedule.words.one}s`,
-    preview.silenced.map(({ label, dates }) => `${titled(label)}: ${dates.map(fullDate).join(', ')}`),
-    'alert',
+    `These days also lose their ${schedule.words.one}s`,
+    preview.silenced
+      .filter(({ label }) => !preview.titles.some(({ title }) => isSameName(title, label)))
+      .map(({ label, dates }) => `${titled(label)}: ${rangeOf(dates)}`),
   ),
   note(
     'removed-days',
@@ -183,7 +205,7 @@ function CalendarForm({ schedule }) {
   const types = new Set([...dayTypesOf(schedule), ...(preview?.titles.map(title => title.type) ?? [])]);
   const options = [...[...types].filter(type => type !== IGNORE).map(type => [type, typeName(type)]), [IGNORE, 'Ignore']];
   const row = (/** @type {CalendarTitle} */ { title, type, days }) => {
-    if (!days.length) return entry({ key: title, title: titled(title), details: 'Left out' });
+    if (!days.length) return html`<li key=${title}>${words(titled(title), 'Left out')}</li>`;
     const isTyped = typed.includes(title);
     const withChoice = (/** @type {string} */ choice) => new Map(choices).set(title, choice);
     const choose = (/** @type {string} */ choice) =>
@@ -192,11 +214,16 @@ function CalendarForm({ schedule }) {
           ? { choices: withChoice(''), typed: [...typed, title] }
           : { choices: withChoice(choice), typed: typed.filter(other => other !== title) },
       );
+    const lost = preview?.silenced.flatMap(({ label, dates }) => (isSameName(label, title) ? dates : [])).length ?? 0;
+    const effect = lost > 0 && html`<span class="effect">${schedule.words.none} on ${count(lost, 'day')}</span>`;
     return html`<li key=${title}>
-      ${select(titled(title), isTyped ? NEW_TYPE : (choices.get(title) ?? type), choose, `title:${title}`, [
-        ...options,
-        [NEW_TYPE, 'Another kind…'],
-      ])}
+      <div class="choice">
+        ${words(titled(title), [rangeOf(days), effect])}
+        <select name="title:${title}" aria-label=${titled(title)} value=${isTyped ? NEW_TYPE : (choices.get(title) ?? type)}
+          onChange=${withValue(choose)}>
+          ${[...options, [NEW_TYPE, 'Another kind…']].map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}
+        </select>
+      </div>
       ${
         isTyped &&
         input('One word for it, such as “a-day”', choices.get(title) ?? '', word => set({ choices: withChoice(word) }), {
@@ -205,7 +232,6 @@ function CalendarForm({ schedule }) {
           autocapitalize: 'off',
         })
       }
-      <p><small>${someDays(days)}</small></p>
     </li>`;
   };
   return html`<${Form} class="long" verb="Import"
@@ -221,9 +247,9 @@ function CalendarForm({ schedule }) {
     ${status}
     ${
       preview &&
-      html`${changedDays(schedule, preview)}
-        <small>Choose what each title stands for. The site remembers your choices.</small>
+      html`<small>Choose Ignore for events on ordinary days. The site remembers your choices.</small>
         <${LongList} id="titles" items=${preview.titles} row=${row} />
+        ${changedDays(schedule, preview)}
         ${warningsOf(preview)}
         ${input('Name of the calendar (optional)', name, name => set({ name }), { name: 'calendar', placeholder: preview.calendar })}
         <small id="earlier-import">${

@@ -1,164 +1,85 @@
-// The choice of a rule's music: one list of everything that has a name, and for a folder a further list for each level below it.
+// The choice of a rule's music, with the Library's search.
 
-/** @import { Folder } from '../../model/types.js' */
-
-import { get } from '../../model/requests.js';
 import { state } from '../../model/store.js';
-import { isSameName } from '../../model/text.js';
+import { count, isSameName } from '../../model/text.js';
 import { ALL_SONGS } from '../../model/timetable/schedule.js';
-import { html, useState } from '../../vendor.js';
-import { input, select } from '../fields.js';
-import { useJson } from '../loading.js';
-import { withValue } from '../parts.js';
+import { capital } from '../../model/timetable/when.js';
+import { html, useLayoutEffect, useRef, useState } from '../../vendor.js';
+import { button, cover, row, withValue, words } from '../parts.js';
+import { SearchResults } from '../search-results.js';
 
 /**
  * @typedef {{ name: string, kind?: string }} Music Without a kind, the node works out what the name means.
- * @typedef {{ value: string, text: string, music: Music }} Option
+ * @typedef {{ name?: string, path?: string, title?: string, artist?: string, year?: number }} Item A result of the search.
  */
 
-/** The most that the API lists at once. A search finds the others. */
-const MOST_LISTED = 1000;
-const MOST_SONGS = 20;
+/** A decade or a span of years, which the search lists only year by year. */
+const YEARS = /^((\d\d)?\d0s|\d{4}-\d{4})$/;
+
+/** @param {{ value: Music, set: (music: Music) => unknown }} props */
+export function MusicField({ value: { name, kind }, set }) {
+  const [isChanging, setChanging] = useState(false);
+  const [field, isTouched] = [useRef(/** @type {HTMLElement | null} */ (null)), useRef(false)];
+  const isSearching = isChanging || !name;
+  // The focus would be lost with the row that was picked.
+  useLayoutEffect(() => {
+    if (isTouched.current) field.current?.querySelector(isSearching ? 'input' : 'button')?.focus();
+    isTouched.current = true;
+  }, [isSearching]);
+  const pick = (/** @type {Music} */ music) => {
+    set(music);
+    setChanging(false);
+  };
+  return html`<fieldset id="music" ref=${field}>
+    <legend>Music</legend>
+    ${
+      name &&
+      html`<div class="beside chosen">
+        ${name === ALL_SONGS ? words('All songs', '') : words(name.replace(/\/$/, ''), capital(kind ?? ''))}
+        ${button(null, isChanging ? 'Keep' : 'Change', () => setChanging(!isChanging))}
+      </div>`
+    }
+    ${isSearching && html`<${Picker} pick=${pick} />`}
+  </fieldset>`;
+}
+
+/** @param {{ pick: (music: Music) => unknown }} props */
+function Picker({ pick }) {
+  const [typed, setTyped] = useState('');
+  const [query, { songs }] = [typed.trim(), state.site.library];
+  const onPick = (/** @type {string} */ kind, /** @type {Item} */ item) => pick({ kind, name: nameOf(kind, item) });
+  const extra = (/** @type {string} */ title, /** @type {string} */ details, /** @type {Music} */ music) =>
+    html`<ul>${row({ key: title, open: () => pick(music), acts: true, leading: cover('song', title), title, details })}</ul>`;
+  return html`<input name="music" type="search" autocomplete="off" aria-label="Search for music" placeholder="Search for music"
+      value=${typed} onInput=${withValue(setTyped)} onKeyDown=${ignoreEnter} onFocus=${showResults} />
+    <div class="choices">
+      ${!query && songs > 0 && extra('All songs', count(songs, 'song'), { name: ALL_SONGS, kind: 'folder' })}
+      ${YEARS.test(query) && extra(query, 'All songs from these years', { name: query, kind: 'year' })}
+      <${SearchResults} query=${query} onPick=${onPick} />
+    </div>`;
+}
+
+/**
+ * What a rule calls a result of the search.
+ * @param {string} kind
+ * @param {Item} item
+ */
+function nameOf(kind, { name, path = '', title, artist, year }) {
+  // An older node takes a name as that of a playlist or radio first, and a slash makes it a folder's.
+  if (kind === 'folder') return isSaved(path) ? `${path}/` : path;
+  // Albums and songs often share a title.
+  if (title) return artist ? `${title} by ${artist}` : title;
+  return name ?? String(year);
+}
 
 /** @param {string} name */
 const isSaved = name => [...state.site.playlists, ...state.site.radios].some(saved => isSameName(saved.name, name));
 
 /**
- * What a rule calls a folder. An older node takes a name as that of a playlist or radio first, and a slash makes it a folder's.
- * @param {Folder} folder
+ * Scrolls the field up, so that neither the form's button nor a phone's keyboard covers the results.
+ * @param {{ currentTarget: HTMLElement }} event
  */
-const musicOf = ({ path }) => (isSaved(path) ? `${path}/` : path);
-
-/**
- * @param {string} path
- * @returns {Folder[]}
- */
-function useFolders(path) {
-  const request = get('library/folders', { path, limit: MOST_LISTED });
-  const { key, value } = useJson(request, state.site.library.revision);
-  return (key === request.path && value?.folders) || [];
-}
-
-/**
- * The one of `folders` that is, or contains, the music.
- * @param {Folder[]} folders
- * @param {string} music
- */
-const folderWith = (folders, music) => folders.find(({ path }) => `${music}/`.startsWith(`${path}/`));
-
-/** @param {{ folder: Folder, value: string, set: (music: string) => unknown }} props */
-function Subfolders({ folder, value, set }) {
-  const folders = useFolders(folder.path);
-  const inner = folderWith(folders, value);
-  const options = [[musicOf(folder), 'Everything'], ...folders.map(child => [musicOf(child), child.name])];
-  return (
-    folders.length > 0 && [
-      select(`In ${folder.name}`, inner ? musicOf(inner) : value, set, 'subfolder', options),
-      inner && html`<${Subfolders} folder=${inner} value=${value} set=${set} />`,
-    ]
-  );
-}
-
-/**
- * The option for something other than a folder.
- * @param {string} kind
- * @param {string} name
- * @returns {Option}
- */
-const option = (kind, name) => ({ value: `${kind}:${name}`, text: name, music: { name, kind } });
-
-/**
- * @param {string} name
- * @param {string} text
- * @returns {Option}
- */
-const folderOption = (name, text) => ({ value: name, text, music: { name, kind: 'folder' } });
-
-/**
- * Albums and songs often share a title.
- * @param {{ title: string, artist: string }} item
- */
-const credited = ({ title, artist }) => (artist ? `${title} by ${artist}` : title);
-
-/**
- * Each decade that has songs, followed by its years.
- * @param {{ year: number }[]} years
- */
-const withDecades = years => [...new Set(years.flatMap(({ year }) => [`${year - (year % 10)}s`, String(year)]))];
-
-/**
- * The options by heading. With `words`, the albums, artists, genres and songs are those that a search finds.
- * @param {Folder[]} folders
- * @param {string} words
- * @returns {Record<string, Option[]>}
- */
-function useGroups(folders, words) {
-  const { playlists: saved, radios, library } = state.site;
-  const version = JSON.stringify([saved.map(({ name }) => name), library.revision]);
-  const range = { limit: MOST_LISTED };
-  const listed = useJson(get('playlists', range), version).value;
-  const playlists = listed && 'playlists' in listed ? listed.playlists : saved;
-  const found = useJson(words ? get('library/search', { q: words, limit: MOST_SONGS }) : null, library.revision).value;
-  const all = {
-    albums: useJson(get('library/albums', range), library.revision).value?.albums,
-    artists: useJson(get('library/artists', range), library.revision).value?.artists,
-    genres: useJson(get('library/genres', range), library.revision).value?.genres,
-    songs: [],
-  };
-  const years = useJson(get('library/years', range), library.revision).value?.years ?? [];
-  const { albums = [], artists = [], genres = [], songs = [] } = words && found ? found : all;
-  const byName = (/** @type {string} */ kind, /** @type {{ name: string }[]} */ items) => items.map(({ name }) => option(kind, name));
-  const byTitle = (/** @type {string} */ kind, /** @type {{ title: string, artist: string }[]} */ items) =>
-    [...new Set(items.map(credited))].map(name => option(kind, name));
-  const searched = { Albums: byTitle('album', albums), Artists: byName('artist', artists), Genres: byName('genre', genres) };
-  return words
-    ? { ...searched, Songs: byTitle('song', songs) }
-    : {
-        Folders: [
-          ...(library.songs ? [folderOption(ALL_SONGS, 'All songs')] : []),
-          ...folders.map(folder => folderOption(musicOf(folder), folder.name)),
-        ],
-        Playlists: byName('playlist', playlists),
-        Radios: byName('radio', radios),
-        Years: withDecades(years).map(name => option('year', name)),
-        ...searched,
-      };
-}
-
-/** @param {{ value: Music, set: (music: Music) => unknown }} props */
-export function MusicField({ value: { name, kind }, set }) {
-  const [words, setWords] = useState('');
-  const folders = useFolders('');
-  const groups = useGroups(folders, words.trim());
-  const options = Object.values(groups).flat();
-  const isFolder = kind ? kind === 'folder' : !isSaved(name);
-  const top = isFolder ? folderWith(folders, name) : undefined;
-  const chosen = top ? musicOf(top) : kind && !isFolder ? option(kind, name).value : name;
-  const choose = (/** @type {string} */ value) => set(options.find(known => known.value === value)?.music ?? { name, kind });
-  const chooseFolder = (/** @type {string} */ name) => set({ name, kind: 'folder' });
-  return html`<label>Music<select name="music" required value=${chosen} onChange=${withValue(choose)}>
-      ${
-        !options.some(({ value }) => value === chosen) &&
-        html`<option value=${chosen}>${kind ? `${name} (${kind})` : name || 'Choose…'}</option>`
-      }
-      ${Object.entries(groups).map(
-        ([label, options]) =>
-          options.length > 0 &&
-          html`<optgroup key=${label} label=${label}>
-            ${options.map(({ value, text }) => html`<option key=${value} value=${value}>${text}</option>`)}
-          </optgroup>`,
-      )}
-    </select></label>
-    ${top && html`<${Subfolders} folder=${top} value=${name} set=${chooseFolder} />`}
-    ${
-      state.site.library.songs > 0 &&
-      input('Search for an album, artist, genre or song to choose above', words, setWords, {
-        name: 'words',
-        type: 'search',
-        onKeyDown: ignoreEnter,
-      })
-    }`;
-}
+const showResults = ({ currentTarget }) => currentTarget.parentElement?.scrollIntoView();
 
 /**
  * Keeps Enter in a field from submitting the form.

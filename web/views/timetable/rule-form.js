@@ -94,6 +94,7 @@ function whenOf(draft) {
 function ruleOf(draft, enabled) {
   const { kind, station } = draft;
   if (draft.text === null && !draft.hasDates && !draft.weekdays.length) throw new Error('Choose at least one weekday.');
+  if (kind === 'play' && !draft.music.name) throw new Error('Choose the music from the list.');
   return {
     when: whenOf(draft),
     station,
@@ -250,9 +251,8 @@ export function openNewRule(schedule, original) {
  * @param {Schedule} schedule
  * @param {Rule} rule
  */
-export const openRule = (schedule, rule) =>
-  openSheet(
-    'Edit the rule',
-    '',
-    () => html`<${RuleForm} schedule=${schedule} initial=${rule} save=${(/** @type {RuleFields} */ fields) => changeRule(rule, fields)} />`,
-  );
+export function openRule(schedule, rule) {
+  const opened = ruleOf(draftOf(schedule, rule), rule.enabled);
+  const save = (/** @type {RuleFields} */ fields) => changeRule(rule.id, opened, fields);
+  openSheet('Edit the rule', '', () => html`<${RuleForm} schedule=${schedule} initial=${rule} save=${save} />`);
+}

@@ -6,8 +6,8 @@
 import { stationName } from '../../model/stations.js';
 import { isStaff } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
-import { actionOf, nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
-import { whenInWords } from '../../model/timetable/when.js';
+import { ALL_SONGS, nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
+import { byKindOfDay, whenInWords } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
 import { empty, More, withValue, words } from '../parts.js';
 import { item, openSheet } from '../sheet.js';
@@ -18,18 +18,23 @@ const PAGE = 60;
 const MANY = 12;
 
 /**
- * What a rule does and where, without what its name already says.
+ * What a rule does and where, as in "Shuffles the folder Morning on terrace until 17:00".
  * @param {Rule} rule
+ * @param {string} [until]
  */
-export function detailsOf(rule) {
-  const { label, play, play_kind, shuffle, rooms, station } = rule;
-  const action = label ? actionOf(rule) : play !== null && 'Music';
-  return dotted(
-    action,
-    play_kind,
-    shuffle && 'shuffled',
-    rooms.map(roomName).join(', ') || (station !== null && `on ${stationName(station)}`),
-  );
+export function detailsOf(rule, until) {
+  const { rooms, station } = rule;
+  const place = rooms.length ? `in ${rooms.map(roomName).join(', ')}` : station !== null && `on ${stationName(station)}`;
+  return [actionInWords(rule), place, until].filter(Boolean).join(' ');
+}
+
+/** @param {Rule} rule */
+function actionInWords({ announce, play, play_kind, shuffle, volume }) {
+  if (play === null) return announce === null ? `Sets the volume to ${volume} %` : `Plays ${announce}`;
+  const verb = shuffle && play_kind !== 'radio' ? 'Shuffles' : 'Plays';
+  if (play === ALL_SONGS) return `${verb} all songs`;
+  const kind = play_kind && ({ artist: 'songs by', year: 'songs from' }[String(play_kind)] ?? `the ${play_kind}`);
+  return [verb, kind, play.replace(/\/$/, '')].filter(Boolean).join(' ');
 }
 
 /**
@@ -76,7 +81,7 @@ export function LongList({ items, row, id }) {
 /** @param {Rule} rule */
 export function describe(rule) {
   const { start, rest, days } = whenInWords(rule.when);
-  return { time: start, title: nameOf(rule), details: dotted(!rule.enabled && 'Disabled', days, rest, detailsOf(rule)) };
+  return { time: start, title: nameOf(rule), details: dotted(!rule.enabled && 'Disabled', detailsOf(rule, rest), days) };
 }
 
 /** @param {{ schedule: Schedule }} props */
@@ -91,12 +96,17 @@ export function Rules({ schedule }) {
   const row = (/** @type {Rule} */ rule) =>
     entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(schedule, rule), class: rule.enabled ? '' : 'struck' });
   if (!schedule.rules.length) return noRules();
+  const groups = byKindOfDay(rules);
   return html`${
     (schedule.rules.length > MANY || typed) &&
     html`<input id="find" type="search" placeholder="Find among ${count(schedule.rules.length, 'rule')}"
       aria-label="Find a rule" value=${typed} onInput=${withValue(setTyped)} />`
   }
-    <${LongList} key=${typed} id="rules" items=${rules} row=${row} />
+    <div id="rules" key=${typed}>${groups.map(
+      ({ heading, rules }) => html`<section key=${heading}>
+        ${groups.length > 1 && html`<h2>${heading}</h2>`}<${LongList} items=${rules} row=${row} />
+      </section>`,
+    )}</div>
     ${!rules.length && html`<p class="hint">No rules found.</p>`}`;
 }
 

@@ -20,7 +20,7 @@ import { openCalendarImport, openSheetImport } from './imports.js';
 function ZoneForm({ schedule }) {
   const [zone, choose] = useState(schedule.zone ?? deviceZone());
   const zones = [...new Set([deviceZone(), ...Intl.supportedValuesOf('timeZone'), 'UTC'])];
-  return html`<${Form} verb="Save" submit=${() => setZone(zone)}>
+  return html`<${Form} verb="Save" submit=${() => zone === schedule.zone || setZone(zone)}>
     ${select(
       'Time zone of the site',
       zone,
