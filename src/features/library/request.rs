@@ -1,5 +1,7 @@
 //! Requests to play from the library.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -21,6 +23,15 @@ calls! {
 calls! {
     /// A request to take a wish back at a station that the client names. Once it is authorised, it is forwarded like a command.
     WithdrawalCall { WithdrawAt }
+}
+
+/// The saved playlists and radios. The site answers it.
+#[derive(Debug)]
+pub struct GetSaved;
+
+impl Request for GetSaved {
+    type Response = Arc<Saved>;
+    const PERMISSION: Permission = Permission::Read;
 }
 
 /// The route of [`Withdraw`].
@@ -64,6 +75,8 @@ pub struct Enqueue {
     pub shuffle: bool,
     /// The songs repeat as a loop.
     pub repeat: bool,
+    /// The timetable's music and the rooms that have moved return when the queue has played to its end.
+    pub interlude: bool,
     /// A tag for the requesting guest, by which their requests are counted.
     pub guest: Option<u32>,
 }
@@ -122,6 +135,10 @@ pub(crate) struct EnqueueBody {
     /// Whether to add the songs as a loop.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) repeat: bool,
+    /// Whether the usual music returns once the queue has played to its end: that of the station's opening hours, and that of the rooms
+    /// that were moved to the station temporarily. Stopping, clearing or replacing the queue cancels this.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) interlude: bool,
     /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
     pub(crate) guest: Option<u32>,
 }
@@ -240,6 +257,7 @@ impl Enqueue {
             keep_wishes: false,
             shuffle: false,
             repeat: false,
+            interlude: false,
             guest: None,
         }
     }
@@ -273,6 +291,12 @@ impl Enqueue {
             }
         }
         Ok(songs)
+    }
+
+    /// Makes an interlude a request that a node before 0.1.4 understands. It repeats, because otherwise silence would follow it.
+    pub(crate) fn drop_interlude(&mut self) {
+        self.repeat |= self.interlude && self.when == When::Replace;
+        self.interlude = false;
     }
 
     /// The closest request that older releases understand; `None` if they understand this one. It does not keep wishes.
@@ -316,6 +340,7 @@ impl Enqueue {
             keep_wishes: self.keep_wishes,
             shuffle: self.shuffle,
             repeat: self.repeat,
+            interlude: self.interlude,
             guest: self.guest,
             ..self.choice.clone().into()
         };

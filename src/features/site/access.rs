@@ -120,6 +120,7 @@ fn make_wish(
     enqueue.when = When::Wish;
     enqueue.keep_wishes = false;
     enqueue.repeat = false;
+    enqueue.interlude = false;
     enqueue.guest = Some(tag_of(guest));
     Ok(())
 }

@@ -97,10 +97,16 @@ impl Forwarder {
                 self.outputs
                     .push_back(Output::Enqueue(without_station(call)));
             }
-            ForwardCall::EnqueueAt(mut call) if is_older(nodes.last(), site) => {
+            ForwardCall::EnqueueAt(mut call) => {
                 let enqueue = &mut call.request.enqueue;
+                let version = version_at(nodes.last(), site);
+                if version.is_some_and(lacks_interludes) {
+                    enqueue.drop_interlude();
+                }
                 // If this node lacks the music, the other one may still find it.
-                if let Ok(Some(older)) = enqueue.for_older_node(catalog, &site.saved()) {
+                if version == Some("")
+                    && let Ok(Some(older)) = enqueue.for_older_node(catalog, &site.saved())
+                {
                     *enqueue = older;
                 }
                 self.forward(
@@ -188,6 +194,16 @@ impl Forwarder {
     }
 }
 
+/// Whether the leader of this node's station would let an interlude end in silence.
+pub(crate) fn leader_lacks_interludes(site: &Site, directory: &Directory) -> bool {
+    let leader = site
+        .presence()
+        .station
+        .as_deref()
+        .and_then(|station| leader_api(station, site, directory));
+    version_at(leader.as_ref(), site).is_some_and(lacks_interludes)
+}
+
 /// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away later.
 fn adds_to(station: &str, own: &Presence) -> bool {
     is_tuned_to(station, own) && (station.is_empty() || !is_idle_room(own))
@@ -238,17 +254,25 @@ fn leader_first(station: &str, site: &Site, directory: &Directory) -> Vec<Socket
 
 /// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 16134ff4 comes last,
 /// because it lacks most rules for guests. It reports no version.
-fn rank(node: &Presence) -> (Option<bool>, bool) {
+fn rank(node: &Presence) -> (Option<bool>, bool, bool) {
     let off_air = (node.playback == Playback::Waiting).then_some(node.speaker.is_some());
-    (off_air, node.version.is_empty())
+    (
+        off_air,
+        node.version.is_empty(),
+        lacks_interludes(&node.version),
+    )
 }
 
-/// Whether the API at this address is that of a node of release 16134ff4, which reports no version.
-fn is_older(api: Option<&SocketAddr>, site: &Site) -> bool {
-    let mut older = site
+/// The version of the node whose API is at this address; empty for 0.1.2.
+fn version_at<'a>(api: Option<&SocketAddr>, site: &'a Site) -> Option<&'a str> {
+    let node = site
         .neighbours()
-        .filter(|node| node.presence.version.is_empty());
-    older.any(|node| api == Some(&at_port(node.addr, node.presence.http_port)))
+        .find(|node| api == Some(&at_port(node.addr, node.presence.http_port)))?;
+    Some(&node.presence.version)
+}
+
+fn lacks_interludes(version: &str) -> bool {
+    matches!(version.split('+').next(), Some("" | "0.1.3"))
 }
 
 /// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.

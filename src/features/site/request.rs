@@ -1,7 +1,5 @@
 //! The requests about the whole site, and those that reach another station through this node.
 
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
 
 use super::report::Report;
@@ -10,8 +8,9 @@ use crate::api::calls::calls;
 use crate::api::request::{Done, Request};
 use crate::api::role::GetRole;
 use crate::features::library::request::EnqueueAt;
+pub use crate::features::library::request::GetSaved;
 use crate::output::device::listing::Device;
-use lanradio_core::site::{Edit, Move, Saved};
+use lanradio_core::site::{Edit, Move};
 use lanradio_wire::site::{Key, Value};
 
 calls! {
@@ -62,15 +61,6 @@ impl Request for EditSite {
     type Response = Done;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
-}
-
-/// The saved playlists and radios.
-#[derive(Debug)]
-pub struct GetSaved;
-
-impl Request for GetSaved {
-    type Response = Arc<Saved>;
-    const PERMISSION: Permission = Permission::Read;
 }
 
 /// A GET request for a node of a station. The response is that node's JSON document.

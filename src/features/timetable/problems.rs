@@ -37,6 +37,7 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
     let sounds = distinct(rules.iter().filter_map(|rule| rule.sound()));
     let exists = |room: &str| members(view).any(|one| Rule::names(room, &one.name, one.speaker.id));
     let is_tuned = |station: &str| members(view).any(|member| member.needs(station));
+    let bells = || rules.iter().filter(|rule| rule.sound().is_some());
     let outdated = members(view)
         .filter(|member| member.is_released() && rules.iter().any(|rule| addresses(rule, member)));
     let conditions = [
@@ -64,6 +65,11 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
                 "check the spelling in the timetable, or give a room that name",
             )
             .about("rooms")
+            .urgent_if(
+                bells()
+                    .flat_map(|rule| &rule.rooms)
+                    .any(|room| !exists(room)),
+            )
         }),
         list(stations.filter(|station| !station.is_empty() && !is_tuned(station))).map(|names| {
             Condition::new(
@@ -72,6 +78,11 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
                 "move a room there on the web page or with lanradio tune",
             )
             .about("stations")
+            .urgent_if(
+                bells()
+                    .filter_map(|rule| rule.station.as_deref())
+                    .any(|station| !station.is_empty() && !is_tuned(station)),
+            )
         }),
         list(sounds.filter(|sound| !table.has_sound(sound))).map(|names| {
             Condition::new(
@@ -211,6 +222,7 @@ pub(crate) fn of_pending_music(
     Some(
         condition
             .about(id.to_string())
+            .urgent_if(!place.is_empty())
             .on_station(station)
             .lasting(reported.duration),
     )

@@ -80,6 +80,8 @@ pub struct TryRule {
     pub number: u64,
     /// The rule.
     pub rule: RuleId,
+    /// The waiting wishes stay in the queue.
+    pub keep_wishes: bool,
 }
 
 impl Request for TryRule {

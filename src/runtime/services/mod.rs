@@ -276,6 +276,7 @@ impl<P: Platform> Services<P> {
         report.mark_temporary(&view, |home| {
             self.timetable.has_opening_hours(home, self.now())
         });
+        report.add_hours(&view, |station| self.timetable.hours(station, &self.site));
         report
     }
 

@@ -8,6 +8,7 @@ mod devices;
 mod disk;
 mod events;
 mod files;
+mod interludes;
 mod joining;
 mod laptops;
 mod listing;

@@ -1,5 +1,7 @@
 //! The inputs and outputs of [`States`](super::States).
 
+use jiff::Timestamp;
+
 use crate::RuleId;
 use crate::rule::MusicKind;
 use lanradio_core::site::{Document, Saved};
@@ -28,6 +30,17 @@ pub struct Surroundings<'a> {
     pub is_resuming: bool,
     /// Returns true if the station's queue is known to lack the songs of the [`Output::Play`] with this number.
     pub lacks: &'a dyn Fn(u64) -> bool,
+}
+
+/// The opening hours of a station at this moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Hours {
+    /// The rule whose music holds, and since when; `None` outside the opening hours.
+    pub open: Option<(RuleId, Timestamp)>,
+    /// Whether the station has that music, as opposed to something that somebody has chosen.
+    pub has_rules_music: bool,
+    /// When a rule next starts or ends there; `None` if none does for weeks.
+    pub until: Option<Timestamp>,
 }
 
 /// What the owner has to do.

@@ -3,7 +3,7 @@
 //! A node applies the state that holds now, however long ago its boundary was. It applies each state only once, so a manual change lasts
 //! until the next boundary. `docs/reference/timetable-rules.md` has the rules.
 //!
-//! * `holding`: the state at a given time; `tracker`: whether it is due; `records`: what the document remembers
+//! * `holding`: the state at a given time; `tracker`: whether it is due; `records`, `source`: what the document remembers
 //! * `volume`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
 
 mod holding;
@@ -11,6 +11,7 @@ mod interface;
 mod music;
 mod records;
 mod returns;
+mod source;
 #[cfg(test)]
 mod tests;
 mod tracker;
@@ -25,7 +26,7 @@ use jiff::Timestamp;
 use crate::clock::SiteTime;
 pub use crate::rule::MusicKind;
 use crate::{Action, RuleId, Timetable};
-pub use interface::{Failure, Output, Surroundings};
+pub use interface::{Failure, Hours, Output, Surroundings};
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
@@ -33,6 +34,7 @@ use music::{Station, station_of};
 pub use records::{Fate, ShuffledLoop};
 use returns::Returns;
 pub use returns::{has_opening_hours, way_back};
+pub use source::Source;
 use tracker::Snapshot;
 use volume::RoomVolume;
 
@@ -141,6 +143,17 @@ impl States {
     /// The next action for the node to perform. Actions must be performed in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
+    }
+
+    /// The opening hours of a station, as of the last [`States::advance`]; `None` if it has none.
+    pub fn hours(&self, station: &str, document: &Document) -> Option<Hours> {
+        let station = self.stations.iter().find(|known| known.is(Some(station)))?;
+        Some(station.hours(document)).filter(|hours| hours.open.is_some() || hours.until.is_some())
+    }
+
+    /// Whether a rule holds this room at 0 %.
+    pub fn is_room_silenced(&self) -> bool {
+        self.volume.is_zero()
     }
 
     /// Whether a station's music should wait for a scan of the library, with [`Failure::Scanning`].

@@ -9,14 +9,15 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::holding::State;
-use super::interface::{Failure, Output, Surroundings};
+use super::holding::{LOOK_AHEAD, State};
+use super::interface::{Failure, Hours, Output, Surroundings};
 use super::records::{Fate, Mark, ShuffledLoop};
+use super::source::Source;
 use super::tracker::{Snapshot, Tracker, is_fresh};
 use crate::rule::MusicKind;
 use crate::{Action, Rule, RuleId};
 use lanradio_core::resume::Stop;
-use lanradio_core::site::hash;
+use lanradio_core::site::{Document, hash};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Presence};
@@ -70,6 +71,8 @@ enum Need {
     Boundary,
     /// The music has gone off the air by accident.
     Restart,
+    /// An interlude has played to its end.
+    Return,
     /// This node's own station must be paused.
     OwnEnd,
     /// This node's own station lacks the songs of the command with this number.
@@ -104,6 +107,23 @@ impl Station {
     /// The boundary at which the music last started, changed or ended.
     pub(super) fn last_boundary(&self) -> Option<Timestamp> {
         self.tracker.state().map(|state| state.boundary)
+    }
+
+    pub(super) fn hours(&self, document: &Document) -> Hours {
+        let open = self.tracker.state().filter(|state| state.action.is_some());
+        let mark = self
+            .tracker
+            .mark()
+            .filter(|mark| open.is_some_and(|state| state.id == mark.id));
+        let bounded = self
+            .known_for()
+            .filter(|known| known.end.duration_since(known.start) < LOOK_AHEAD);
+        Hours {
+            open: open.map(|state| (state.rule, state.boundary)),
+            has_rules_music: mark
+                .is_some_and(|mark| Source::read(document, &self.name, mark) == Source::Rule),
+            until: bounded.map(|known| known.end),
+        }
     }
 
     pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
@@ -255,8 +275,14 @@ impl Station {
         };
         let is_resuming =
             surroundings.is_resuming && self.is(surroundings.own.1.station.as_deref());
+        let source = mark.map(|mark| Source::read(surroundings.document, &self.name, mark));
         match lacking.filter(|_| self.progress.is_unconfirmed) {
             _ if !surroundings.has_library => None,
+            _ if source == Some(Source::InterludeOver)
+                && !matches!(fate, Some(Fate::Paused | Fate::Stopped)) =>
+            {
+                Some(Need::Return)
+            }
             Some(number) => Some(Need::OwnStart(number)),
             None => (is_wanted && !is_resuming && !self.is_on_air(surroundings))
                 .then_some(Need::Restart),
@@ -280,6 +306,7 @@ impl Station {
             Need::Boundary if is_fresh(&state, time) => (Duration::ZERO, self.rank(surroundings)),
             Need::Boundary => (CATCH_UP_TIME, self.rank(surroundings)),
             Need::Restart => (RESTART_AFTER, self.rank(surroundings)),
+            Need::Return => (Duration::ZERO, self.rank(surroundings)),
             Need::OwnEnd => (Duration::ZERO, 0),
             Need::OwnStart(_) => (TURN, 0),
         };

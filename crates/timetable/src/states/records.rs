@@ -9,7 +9,7 @@ use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, SpeakerId, Value};
 
 /// One row for each station with scheduled music, and for each resident speaker with a scheduled volume.
-const TABLE: &str = "applied";
+pub(super) const TABLE: &str = "applied";
 const MUSIC: &str = "music";
 const BY_HAND: &str = "by_hand";
 const LAPS: &str = "laps";
@@ -139,7 +139,7 @@ impl ShuffledLoop {
     }
 }
 
-fn text<'a>(document: &'a Document, key: &Key) -> Option<&'a str> {
+pub(super) fn text<'a>(document: &'a Document, key: &Key) -> Option<&'a str> {
     match document.field(key)?.value.as_ref()? {
         Value::Text(text) => Some(text),
         _ => None,

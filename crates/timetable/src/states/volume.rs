@@ -25,6 +25,13 @@ impl RoomVolume {
         self.tracker.known_for()
     }
 
+    /// Whether a rule holds the room at 0 %.
+    pub(super) fn is_zero(&self) -> bool {
+        self.tracker
+            .state()
+            .is_some_and(|state| state.action == Some(Action::Volume(0)))
+    }
+
     pub(super) fn advance(
         &mut self,
         mut rules: Snapshot<'_>,

@@ -8,6 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 
 use super::settings::SettingFields;
+use crate::api::endpoint::UNNAMED;
 use crate::api::page_url;
 use crate::base::version::EARLY_RELEASES;
 use crate::reporting::monitor::problem::Problem;
@@ -20,7 +21,7 @@ use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::Playback;
 use lanradio_wire::time::Instant;
 use now_playing::NowPlaying;
-use timetable::Summary;
+use timetable::{Hours, Summary};
 
 /// The site as one node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -119,6 +120,10 @@ pub struct Room {
     pub off: bool,
     /// Whether it has been moved temporarily, and will return by itself.
     pub temporary: bool,
+    /// The station that it belongs to, which differs from `station` while it is away; `-` is the main station, and `None` is off.
+    pub home: Option<String>,
+    /// When it returns at the latest, in RFC 3339 with the site's offset; `None` if it is not away, or the time is unknown.
+    pub returns_at: Option<String>,
     /// Whether `lanradio tune` can move it.
     pub movable: bool,
     /// Its volume; `None` for a room that runs the first release.
@@ -185,6 +190,8 @@ pub struct Station {
     pub page: Option<String>,
     /// Whether the node that made this report is tuned to it.
     pub is_here: bool,
+    /// Its opening hours; `None` if it has none, or no clock can be trusted.
+    pub hours: Option<Hours>,
 }
 
 impl Report {
@@ -283,6 +290,21 @@ impl Report {
         }
     }
 
+    /// Adds the stations' opening hours, and when the rooms that are away return.
+    pub(crate) fn add_hours(&mut self, view: &View, hours_of: impl Fn(&str) -> Option<Hours>) {
+        for station in &mut self.stations {
+            let hours = hours_of(station.name.as_deref().unwrap_or_default());
+            station.hours = hours.map(|hours| Hours {
+                playing: hours.playing && station.now_playing.is_some(),
+                ..hours
+            });
+        }
+        for (room, known) in self.rooms.iter_mut().zip(&view.rooms) {
+            let home = known.main().home.as_deref().filter(|_| room.temporary);
+            room.returns_at = home.and_then(|home| hours_of(home)?.until);
+        }
+    }
+
     /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
     pub(crate) fn has_only_released_nodes(&self, station: Option<&str>) -> bool {
         let is_wanted = |known: &&Station| {
@@ -324,6 +346,11 @@ impl Room {
             last_station: None,
             off: main.station.is_none(),
             temporary: false,
+            home: main
+                .home
+                .as_deref()
+                .map(|home| named(home).unwrap_or(UNNAMED.into())),
+            returns_at: None,
             movable: room
                 .members
                 .iter()
@@ -400,6 +427,7 @@ impl Station {
             now_playing: listed.and_then(|listed| NowPlaying::of(name, listed)),
             page,
             is_here: false,
+            hours: None,
         }
     }
 }

@@ -52,3 +52,18 @@ pub struct Alarm {
     /// Its volume, in per cent.
     pub volume: u16,
 }
+
+/// The opening hours of a station at this moment.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "OpeningHours"))]
+#[serde(default)]
+pub struct Hours {
+    /// The id of the rule whose music holds now; `None` outside the opening hours.
+    pub rule: Option<String>,
+    /// The name of that rule's music.
+    pub music: Option<String>,
+    /// Whether the station has that music. It is false while it has other music, or none.
+    pub playing: bool,
+    /// When a rule next starts or ends on the station, in RFC 3339 with the site's offset; `None` if none does for weeks.
+    pub until: Option<String>,
+}

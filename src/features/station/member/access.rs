@@ -43,7 +43,7 @@ impl Member {
             Permission::Read => None,
             _ if self.is_member(caller) => None,
             Permission::Control | Permission::Stop if self.is_guest(caller) => {
-                Some("guests can only add songs; sign in with the password, or run lanradio on a computer that sends or listens")
+                Some("guests can only add songs; ask the staff, or use the password if the site has one")
             }
             Permission::AddSongs | Permission::Control => (self.role(caller, is_neighbour, now) == Role::Viewer)
                 .then_some("only computers on the station's network can make changes; run lanradio on one of them"),

@@ -32,6 +32,8 @@ pub(super) struct Accepted {
     /// `None` unless its songs take the place of others.
     pub(super) swap: Option<Swap>,
     pub(super) is_undo: bool,
+    /// The mark to set if its songs are an interlude.
+    pub(super) interlude: Option<EntryId>,
 }
 
 /// The removal of the songs that make way for those of a request.
@@ -67,6 +69,8 @@ struct Waiting {
     interrupted: Option<(EntryId, Option<u64>)>,
     /// `None` once it is finished.
     swap: Option<Swap>,
+    /// `None` once that mark is set.
+    interlude: Option<EntryId>,
 }
 
 impl Accepted {
@@ -76,6 +80,7 @@ impl Accepted {
             step,
             swap: None,
             is_undo: false,
+            interlude: None,
         }
     }
 }
@@ -91,6 +96,7 @@ impl Pending {
             failure: None,
             interrupted: None,
             swap: accepted.swap,
+            interlude: accepted.interlude,
         });
     }
 
@@ -176,6 +182,18 @@ impl Waiting {
             && !replacing.add(member, batches, now)
         {
             return Ok(Progress::Waiting);
+        }
+        // The mark follows the songs, because the `clear` before them would cancel it.
+        let queue = member.engine.node().plan().queue();
+        let has_songs = self
+            .result
+            .ids
+            .first()
+            .is_some_and(|first| queue.knows(*first));
+        if let Some(mark) = self.interlude.take_if(|_| has_songs)
+            && !member.engine.node().plan().is_released()
+        {
+            member.engine.remove_songs([mark]);
         }
         let progress = self.take_step(member, now)?;
         let (Some(swap), Progress::Opening | Progress::Done) = (&mut self.swap, progress) else {

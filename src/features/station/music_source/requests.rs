@@ -317,6 +317,9 @@ impl MusicSource {
         };
         let songs = additions(&ids, origins, first_place(when, node), turn, node);
         let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
+        accepted.interlude = enqueue
+            .interlude
+            .then(|| EntryId::interlude_mark(seeds.ids));
         if when == When::Replace {
             let replacement = Replacement {
                 seed: seeds.ids,
@@ -338,7 +341,9 @@ impl MusicSource {
                 Accepted::new(result.clone(), Step::Answer)
             }
             _ => {
-                let accepted = self.undo_latest(member)?;
+                let had_interlude = member.engine.node().plan().queue().had_interlude();
+                let mut accepted = self.undo_latest(member)?;
+                accepted.interlude = had_interlude.then(|| EntryId::interlude_mark(number));
                 self.requests.last_undo = Some((number, accepted.result.clone()));
                 accepted
             }

@@ -21,7 +21,7 @@ mod quorum;
 mod reporter;
 mod sources;
 mod status_line;
-mod symptoms;
+pub(crate) mod symptoms;
 mod waiting;
 
 use std::time::Duration;

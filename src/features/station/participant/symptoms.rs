@@ -7,7 +7,7 @@ use crate::output::device::desktop::Silence;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
 use lanradio_core::station::Node;
-use lanradio_wire::site::{AT_THE_DEVICE, Cause};
+use lanradio_wire::site::{ALL_SONGS, AT_THE_DEVICE, Cause};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
@@ -47,6 +47,9 @@ impl Participant {
             }
             if self.reporter.has_unavailable_songs() {
                 symptoms.push(Cause::SongsUnavailable.into());
+                if is_unplayable(engine.node()) {
+                    symptoms.push(Symptom::about(Cause::SongsUnavailable, ALL_SONGS));
+                }
             }
             symptoms.extend(engine.attendance().missing(self.now).map(|absence| {
                 let cause = if absence.is_silent {
@@ -132,4 +135,15 @@ fn has_song_to_send(node: &Node) -> bool {
         && !queue.is_paused()
         && !node.plan().timeline.is_live()
         && song.is_some_and(|song| song.source.is_some() || song.is_radio())
+}
+
+/// Whether the node's station is silent because its songs are unavailable. A request for songs that cannot be decoded succeeds, since they
+/// are opened only when their turn comes.
+pub(crate) fn is_unplayable(node: &Node) -> bool {
+    let plan = node.plan();
+    plan.has_whole_queue()
+        && !plan.queue().is_paused()
+        && !plan.timeline.is_live()
+        && plan.scheduled(node.play_position()).next().is_none()
+        && plan.queue().count_unavailable().total() > 0
 }

@@ -103,6 +103,7 @@ fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
         keep_wishes: given.keep_wishes && when == When::Replace,
         shuffle: given.shuffle,
         repeat: given.repeat,
+        interlude: given.interlude,
         guest: given.guest,
         ..Enqueue::new(number, choice)
     })

@@ -98,7 +98,13 @@ pub(crate) fn run(task: Task, client: &mut CommandClient<'_>) -> Result<String, 
         Task::Try(id) => {
             // `Done` has the fields of all three responses that matter here.
             let endpoint = TryNow::endpoint().responding::<Done>();
-            let done = client.call(endpoint, &TryNow { rule: id.clone() })?;
+            let done = client.call(
+                endpoint,
+                &TryNow {
+                    rule: id.clone(),
+                    keep_wishes: false,
+                },
+            )?;
             client.note(&match done.rooms.join(", ") {
                 rooms if rooms.is_empty() => format!("carried out rule {id}"),
                 rooms => format!("sent the bell of rule {id} to {rooms}"),

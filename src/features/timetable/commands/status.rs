@@ -13,6 +13,7 @@ use crate::features::timetable::routes::{Period, SCHEDULE};
 use crate::network::client::CommandClient;
 use crate::reporting::monitor::problem::{Code, Problem};
 use lanradio_sys::system::console::quoted;
+use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
 /// Returns the output of `status` while nothing is on air. It may be empty.
@@ -96,7 +97,9 @@ pub(crate) fn with_site(client: &mut CommandClient<'_>, status: &Status, form: F
     let text = status.text_with(known_problems(&survey, status.predates_sites()), form);
     let report = survey.report;
     if form != Form::Json {
-        return tables::status(&report.timetable) + &text;
+        return tables::status(&report.timetable)
+            + &text
+            + &rooms_elsewhere(&report, client.station());
     }
     // The leader's JSON is passed on as it is, and may be long.
     let Some(object) = text.trim_end().strip_suffix('}') else {
@@ -107,6 +110,30 @@ pub(crate) fn with_site(client: &mut CommandClient<'_>, status: &Status, form: F
         .map(|(name, value)| format!(",\"{name}\":{value}"))
         .collect();
     format!("{object}{fields}}}\n")
+}
+
+/// A line for each running room that does not play this station.
+fn rooms_elsewhere(report: &Report, station: Option<&str>) -> String {
+    let rooms = report
+        .rooms
+        .iter()
+        .filter(|room| room.online && !room.is_on(station));
+    let lines = rooms.map(|room| {
+        let place = match &room.station {
+            _ if room.off => "off".into(),
+            Some(name) => format!("on the station {name}"),
+            None => "on the main station".into(),
+        };
+        let is_muted = !room.off && (room.muted || room.volume_percent == Some(0));
+        let muted = if is_muted { ", and muted" } else { "" };
+        sanitize(&format!("{} is {place}{muted}", room.name)) + "\n"
+    });
+    let lines: String = lines.collect();
+    if lines.is_empty() {
+        lines
+    } else {
+        format!("\n{lines}")
+    }
 }
 
 /// The site's problems; `None` if there may be some, but none is known. A station that predates sites may have no site at all.

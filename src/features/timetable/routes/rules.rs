@@ -166,6 +166,9 @@ impl Command for DisableRules {
 pub(crate) struct TryNow {
     /// A rule's id.
     pub(crate) rule: String,
+    /// For music: whether the waiting wishes stay, and play after the first song.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keep_wishes: bool,
 }
 
 /// The response to [`TryNow`], for each kind of rule.
@@ -201,6 +204,7 @@ impl Command for TryNow {
 
     async fn handle(self, cx: Context<TryRule>) -> HttpResult<Tried> {
         let request = TryRule {
+            keep_wishes: self.keep_wishes,
             number: cx.number,
             rule: self.rule.parse()?,
         };

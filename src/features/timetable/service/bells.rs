@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use super::context::{Context, Outputs};
 use super::sounds::Sounds;
 use crate::base::storage::Storage;
@@ -54,6 +56,17 @@ impl Bells {
     /// The latest entries of the record.
     pub(super) fn log(&mut self, limit: usize) -> Vec<Entry> {
         self.machine.log(limit)
+    }
+
+    /// The time of the latest bell, if the room was muted then.
+    pub(super) fn last_muted(&self) -> Option<Timestamp> {
+        let log = self.machine.log(1);
+        Some(
+            log.iter()
+                .find(|entry| entry.outcome == Outcome::Muted)?
+                .bell
+                .at,
+        )
     }
 
     /// The next bell that has already rung in this room, if the site's `time` is trusted.

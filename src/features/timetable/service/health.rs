@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
+use super::muting::Muting;
 use super::{Context, TimetableService};
 use crate::features::timetable::problems;
 use crate::features::timetable::situation::Situation;
@@ -13,13 +14,35 @@ use lanradio_timetable::bells::RungEarly;
 use lanradio_wire::site::Cause;
 
 impl TimetableService {
-    /// The scheduled music that is due at this moment and has not started, and the next bell that has already rung.
-    pub(crate) fn symptoms(&self, cx: &Context<'_>) -> Vec<Symptom> {
+    /// The scheduled music that is due at this moment and has not started, the next bell that has already rung, and a forgotten mute.
+    pub(crate) fn symptoms(&mut self, cx: &Context<'_>) -> Vec<Symptom> {
         let rules = self.states.pending_music(cx).into_iter();
         let music = rules.map(|rule| Symptom::about(Cause::MusicCannotStart, &rule.to_string()));
         let early = self.bells.rung_early(self.clock.time(), cx.now());
         let bell = early.map(|bell| Symptom::about(Cause::BellRangEarly, &bell.to_string()));
-        music.chain(bell).collect()
+        self.follow_muting(cx);
+        let muted = (self.muting == Muting::Forgotten).then(|| Cause::LeftMuted.into());
+        music.chain(bell).chain(muted).collect()
+    }
+
+    fn follow_muting(&mut self, cx: &Context<'_>) {
+        let room = cx.site.presence();
+        let Some((speaker, time)) = room.speaker.zip(self.trusted_time(cx.now())) else {
+            return;
+        };
+        // A rule for the volume silences a room on purpose, and a limit of 0 is a problem of its own.
+        let is_meant = self.states.is_room_silenced() || speaker.max_volume == 0;
+        let last_due = || {
+            let hours = room
+                .station
+                .as_deref()
+                .and_then(|station| self.states.hours(station, cx.site));
+            let opened = hours.and_then(|hours| hours.open).map(|(_, since)| since);
+            opened.max(self.bells.last_muted())
+        };
+        self.muting = self
+            .muting
+            .next(speaker.volume.is_silent() && !is_meant, time, last_due);
     }
 
     /// The timetable's problems. There are none while this node is starting, or leaves the timetable to another.

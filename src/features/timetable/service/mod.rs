@@ -8,8 +8,10 @@ mod clock;
 mod context;
 mod gathering;
 mod health;
+mod interludes;
 mod log;
 mod music;
+mod muting;
 mod requests;
 mod rooms;
 mod sounds;
@@ -58,6 +60,8 @@ pub(crate) struct TimetableService {
     trials: trials::Trials,
     log: log::Log,
     states: states::States,
+    interludes: interludes::Interludes,
+    muting: muting::Muting,
     music: music::Music,
     early: requests::EarlyRequests,
     edits: Edits<Arc<Edited>, Confirmed>,
@@ -86,6 +90,8 @@ impl TimetableService {
             trials: trials::Trials::default(),
             log: log::Log::default(),
             states: states::States::new(&config),
+            interludes: interludes::Interludes::default(),
+            muting: muting::Muting::at_start(config.restores_volume),
             music: music::Music::new(library),
             early: requests::EarlyRequests::default(),
             edits: Edits::new(FIRST_TICKET),
@@ -120,6 +126,7 @@ impl TimetableService {
     /// Advances the site's clock. Send the site's messages right after it, because they carry timestamps.
     pub(crate) fn handle_clock_timeout(&mut self, cx: &mut Context<'_>) {
         self.states.record_manual_control(cx);
+        self.interludes.handle_timeout(cx);
         self.states.follow_shuffled_loop(cx, &mut self.outputs);
         self.read_table(cx.site);
         // A host leaves the rest to the node that started it.
@@ -172,6 +179,7 @@ impl TimetableService {
             self.bells.poll_timeout(),
             self.trials.poll_timeout(),
             self.states.poll_timeout(),
+            self.interludes.poll_timeout(),
         ];
         deadlines.into_iter().flatten().min()
     }

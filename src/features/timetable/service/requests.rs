@@ -21,6 +21,7 @@ use crate::features::timetable::warnings;
 use crate::reporting::monitor::problem::Condition;
 use crate::reporting::notice::Notice;
 use lanradio_core::site::{self, Confirmation};
+use lanradio_timetable::states::Source;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, alarm};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
@@ -243,7 +244,11 @@ impl TimetableService {
     /// Carries out a rule now, like a manual change.
     fn try_rule(
         &mut self,
-        TryRule { number, rule: id }: TryRule,
+        TryRule {
+            number,
+            rule: id,
+            keep_wishes,
+        }: TryRule,
         reply: Reply<Trial>,
         cx: &mut Context<'_>,
     ) {
@@ -254,7 +259,17 @@ impl TimetableService {
         let now = cx.now();
         match &rule.action {
             Action::Play { .. } => match trials::try_music(rule, number, &self.music, cx.site) {
-                Ok(request) => {
+                Ok(mut request) => {
+                    request.enqueue.keep_wishes = keep_wishes;
+                    let hours = self.states.hours(&request.station, cx.site);
+                    if hours
+                        .and_then(|hours| hours.open)
+                        .is_some_and(|(open, _)| open == id)
+                    {
+                        let (key, value) = Source::restart_field(number, &request.station);
+                        // This fails only if the document is full, and the music plays all the same.
+                        let _ = cx.site.write(vec![(key, Some(value))]);
+                    }
                     let reply = reply.map(Trial::Music);
                     self.outputs
                         .push_back(Output::Request(Call { request, reply }.into()));

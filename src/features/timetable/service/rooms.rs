@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::{Context, TimetableService};
 use crate::api::error::RequestError;
 use crate::api::request::Call;
+use crate::features::site::report::timetable::Hours;
 use crate::features::site::request::TestSound;
+use crate::features::timetable::situation::zone_of;
 use lanradio_core::site::{Site, WayBack};
 use lanradio_timetable::clock::SiteTime;
 use lanradio_timetable::{Action, Edge, Rule, states};
@@ -39,6 +41,21 @@ impl TimetableService {
     /// Whether the music of a station has a start or an end to come.
     pub(crate) fn has_opening_hours(&self, station: &str, now: Instant) -> bool {
         states::has_opening_hours(&self.table, station, self.trusted_time(now))
+    }
+
+    /// The opening hours of a station, for the site's report.
+    pub(crate) fn hours(&self, station: &str, site: &Site) -> Option<Hours> {
+        let hours = self.states.hours(station, site)?;
+        let rule = hours.open.and_then(|(id, _)| self.table.rule(id));
+        let zone = zone_of(&self.table);
+        Some(Hours {
+            rule: rule.map(|rule| rule.id.to_string()),
+            music: rule.and_then(Rule::music).map(Into::into),
+            playing: hours.has_rules_music,
+            until: hours
+                .until
+                .map(|at| at.display_with_offset(zone.to_offset(at)).to_string()),
+        })
     }
 
     /// Whether any rule names this station, even a disabled one.

@@ -14,13 +14,17 @@ use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
 use crate::features::site::request::ForwardCommand;
 use crate::features::station::music_source::has_replaced;
+use crate::features::station::participant::symptoms::is_unplayable;
 use crate::features::station::request::ChangeQueue;
 use crate::features::station::routes::commands::Pause;
 use crate::reporting::notice::{Notice, TimetableNotice};
+use lanradio_core::site::Site;
 use lanradio_core::station::Node;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::SiteTime;
-use lanradio_timetable::states::{self, Failure, Fate, MusicKind, ShuffledLoop, Surroundings};
+use lanradio_timetable::states::{
+    self, Failure, Fate, Hours, MusicKind, ShuffledLoop, Surroundings,
+};
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::command::Change;
 use lanradio_wire::control::{EndReason, State};
@@ -134,8 +138,17 @@ impl States {
     /// The rules whose music is due, and has yet to start.
     pub(super) fn pending_music(&self, cx: &Context<'_>) -> Vec<RuleId> {
         let own = cx.site.presence().station.as_deref();
-        let unplayable = own.filter(|_| is_unplayable(cx.node));
+        let unplayable = own.filter(|_| is_on_air(cx.node) && is_unplayable(cx.node));
         self.machine.pending_music(unplayable).collect()
+    }
+
+    pub(super) fn hours(&self, station: &str, site: &Site) -> Option<Hours> {
+        self.machine.hours(station, site.document())
+    }
+
+    /// Whether a rule holds this room at 0 %.
+    pub(super) fn is_room_silenced(&self) -> bool {
+        self.machine.is_room_silenced()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
@@ -279,18 +292,6 @@ impl States {
 
 fn is_on_air(node: &Node) -> bool {
     node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)))
-}
-
-/// Whether the node's station is silent because its songs are unavailable. A request for songs that cannot be decoded succeeds, since they
-/// are opened only when their turn comes.
-fn is_unplayable(node: &Node) -> bool {
-    let plan = node.plan();
-    is_on_air(node)
-        && plan.has_whole_queue()
-        && !plan.queue().is_paused()
-        && !plan.timeline.is_live()
-        && plan.scheduled(node.play_position()).next().is_none()
-        && plan.queue().count_unavailable().total() > 0
 }
 
 /// The state of the station's music. `None` unless the node leads, or is announcing that the music was stopped or has run out.

@@ -41,7 +41,17 @@ fn renamed_folder_is_a_problem_and_plays_again_under_its_name() {
     assert_eq!(world[hall].songs(), [""; 0]);
     assert!(texts(&mut world, hall).contains(&GONE.into()));
     let rule = first_rule(&mut world, hall).id;
-    let error = world.ask(hall, TryRule { number: 1, rule }).err().unwrap();
+    let error = world
+        .ask(
+            hall,
+            TryRule {
+                number: 1,
+                rule,
+                keep_wishes: false,
+            },
+        )
+        .err()
+        .unwrap();
     assert!(error.to_string().contains("the folder"), "{error}");
 
     world.offer(hall, &BEFORE);

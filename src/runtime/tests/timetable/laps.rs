@@ -100,7 +100,16 @@ fn rule_without_shuffle_keeps_its_order() {
 fn tried_rule_is_shuffled_in_each_lap() {
     let (mut world, [hall, bar]) = cafe(3, "10:00-11:00", true);
     let rule = first_rule(&mut world, hall).id;
-    world.ask(hall, TryRule { number: 1, rule }).unwrap();
+    world
+        .ask(
+            hall,
+            TryRule {
+                number: 1,
+                rule,
+                keep_wishes: false,
+            },
+        )
+        .unwrap();
     hear(&mut world, bar, 18);
     assert_shuffled(&world[bar].songs());
 }

@@ -26,6 +26,8 @@ pub struct TemporaryMove {
     pub key: Key,
     /// The edit that made the move.
     pub stamp: Stamp,
+    /// What it plays meanwhile.
+    pub tuning: Tuning,
     /// Where and when the speaker returns.
     pub way_back: WayBack,
 }
@@ -49,6 +51,7 @@ pub fn temporary_moves(document: &Document) -> impl Iterator<Item = TemporaryMov
         Some(TemporaryMove {
             key: row.key(STATION)?,
             stamp: tuned.stamp,
+            tuning: tuned.tuning,
             way_back: tuned.way_back?,
         })
     })

@@ -8,6 +8,7 @@
 mod apply;
 mod entry;
 mod idle;
+mod interlude;
 mod lane;
 mod log;
 mod merge;

@@ -77,12 +77,10 @@ impl Replacement {
 
     /// Those of its songs that are in the queue, including the ones that an undo has put back.
     pub fn songs_in(self, queue: &Queue) -> Vec<EntryId> {
-        // An undo changes only the first half of an id.
-        let second_half = |id: EntryId| u128::from_be_bytes(id.0) as u64;
         let own = EntryId::sequence(self.seed).take(self.songs);
-        let own: BTreeSet<u64> = own.map(second_half).collect();
+        let own: BTreeSet<u64> = own.map(EntryId::second_half).collect();
         let ids = queue.entries().map(|entry| entry.id);
-        ids.filter(|id| own.contains(&second_half(*id))).collect()
+        ids.filter(|id| own.contains(&id.second_half())).collect()
     }
 
     fn marked(self, kind: [u8; 4], detail: u32) -> EntryId {
@@ -93,6 +91,20 @@ impl Replacement {
 }
 
 impl EntryId {
+    /// Whether the request with this number has added the song.
+    pub fn is_of_request(self, number: u64) -> bool {
+        let seeds = [false, true].map(|is_shuffled| RequestSeeds::of(number, is_shuffled).ids);
+        let mut ids = seeds
+            .into_iter()
+            .flat_map(|seed| EntryId::sequence(seed).take(MAX_ENTRIES));
+        ids.any(|id| id.second_half() == self.second_half())
+    }
+
+    /// The part of an id that an undo does not change.
+    fn second_half(self) -> u64 {
+        u128::from_be_bytes(self.0) as u64
+    }
+
     /// The ids of a request's songs, which every node derives from the same seed.
     pub fn sequence(seed: u64) -> impl Iterator<Item = EntryId> {
         let mut random = Random::new(seed);
