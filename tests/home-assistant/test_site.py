@@ -28,6 +28,7 @@ def test_room_appears_goes_offline_as_a_problem_and_is_removed(ha, building, mak
     (problem,) = ha.expect(PROBLEM, state="on")["problems"]
     assert (problem["code"], problem["room"]) == ("room_offline", "cellar")
     assert "cellar" in problem["text"]
+    assert problem["level"] == ha.expect(PROBLEM, state="on")["level"] == "urgent"
 
     cellar.power_on()
     ha.expect(cellar.player, state="playing")

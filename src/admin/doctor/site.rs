@@ -79,11 +79,11 @@ fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
     }
 }
 
-/// Whether an entry leaves the exit code alone. A computer may be off on purpose, and takes its folders with it. An edit is no fault, and
-/// the bells follow the site's time, whatever one clock says.
+/// Whether an entry leaves the exit code alone. A room may be muted or off on purpose, and takes its folders with it. An edit is no
+/// fault, and the bells follow the site's time, whatever one clock says.
 fn is_tolerated(problem: &Problem, report: &Report, probe: &Probe) -> bool {
     match (problem.code, &problem.computer) {
-        (Code::RoomOffline | Code::EditOverruled | Code::ClockWrong, _) => true,
+        (Code::RoomOffline | Code::RoomMuted | Code::EditOverruled | Code::ClockWrong, _) => true,
         // The rest of such a playlist plays.
         (Code::PlaylistIncomplete, _) => true,
         (Code::FolderUnavailable, Some(computer)) => !is_running(computer, report, probe),

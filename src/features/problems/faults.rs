@@ -2,7 +2,7 @@
 
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, View};
-use lanradio_wire::site::{AT_THE_DEVICE, Cause, IN_MEMORY, Presence};
+use lanradio_wire::site::{ALL_SONGS, AT_THE_DEVICE, Cause, IN_MEMORY, Presence};
 
 /// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
 pub(super) fn add_conditions<'a>(
@@ -75,6 +75,11 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{name} is silent, because the music does not reach it"),
             "check its network and its firewall, or run lanradio doctor there",
         ),
+        Cause::LeftMuted => of_room(
+            Code::RoomMuted,
+            format!("{name} is muted or at 0 %, and has missed a bell or the start of its music"),
+            "turn it up on the web page or with lanradio volume",
+        ),
         Cause::SinkMuted => of_room(
             Code::OutputMuted,
             format!("{name} is silent, because its computer's sound is muted"),
@@ -125,7 +130,8 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "check that the computer and the disk that have them are on, or remove them from the queue",
             node,
             view,
-        ),
+        )
+        .urgent_if(subject == ALL_SONGS),
         Cause::NoQuorum => {
             let text = format!("{name} is silent, because it reaches too few nodes for the station's quorum");
             let remedy = "reconnect or start the other nodes; each running send or listen counts towards --quorum";

@@ -3,6 +3,7 @@
 //! Every node compiles the list itself, from the faults in the beacons and from what it knows of the document, the library and the
 //! timetable. So the list needs no leader and no music on air, and any node that is running can say what is wrong.
 
+mod consequences;
 mod faults;
 mod folders;
 
@@ -85,10 +86,9 @@ impl ProblemService {
         let is_complete = has_started && !inputs.has_unchecked_music;
         self.reviewed = is_complete.then_some((inputs.revision, now));
         let mut before = std::mem::take(&mut self.entries);
-        for (key, condition) in conditions(inputs, has_started)
-            .into_iter()
-            .take(MAX_PROBLEMS)
-        {
+        let mut current = Vec::from_iter(conditions(inputs, has_started));
+        current.sort_by_key(|(_, condition)| condition.level);
+        for (key, condition) in current.into_iter().take(MAX_PROBLEMS) {
             let known = before.remove(&key);
             let listed = known
                 .as_ref()
@@ -97,7 +97,7 @@ impl ProblemService {
             let is_close = |old: &Timestamp| old.duration_since(since).abs() <= SINCE_TOLERANCE;
             let old = known.as_ref().map(|known| known.problem.since);
             let problem = Problem::new(&condition, old.filter(is_close).unwrap_or(since));
-            if known.is_none() {
+            if known.is_none_or(|known| problem.level < known.problem.level) {
                 self.report(problem.clone(), true);
                 // The other problems have a warning where they arise.
                 let needs_warning = matches!(condition.code, Code::OutOfStep | Code::OutputMuted);
@@ -115,7 +115,9 @@ impl ProblemService {
     /// The list, as of the last review.
     pub(crate) fn list(&self) -> Vec<Problem> {
         let entries = self.entries.values();
-        entries.map(|entry| entry.problem.clone()).collect()
+        let mut list: Vec<_> = entries.map(|entry| entry.problem.clone()).collect();
+        list.sort_by_key(|problem| problem.level);
+        list
     }
 
     pub(crate) fn poll_notice(&mut self) -> Option<Notice> {
@@ -129,7 +131,7 @@ impl ProblemService {
     }
 }
 
-/// The current conditions, in the order of the list.
+/// The current conditions. Of two with one code and subject, the later counts.
 fn conditions(inputs: Inputs<'_>, has_started: bool) -> BTreeMap<(Code, String), Condition> {
     let Inputs { site, now, .. } = inputs;
     let view = site.view();
@@ -143,6 +145,7 @@ fn conditions(inputs: Inputs<'_>, has_started: bool) -> BTreeMap<(Code, String),
         all.retain(|condition| condition.code != Code::MusicCannotStart);
     }
     faults::add_conditions(site.faults(now), &view, &mut all);
+    consequences::demote(&mut all, &view);
     let keyed = all.into_iter();
     keyed
         .map(|condition| ((condition.code, condition.subject.clone()), condition))

@@ -18,6 +18,9 @@ const MAX_LISTED: usize = 12;
 pub struct Problem {
     /// What kind of problem it is.
     pub code: Code,
+    /// How much it matters.
+    #[serde(default)]
+    pub level: Level,
     /// The room that has it, if it concerns one room.
     pub room: Option<String>,
     /// The computer that has it, if it concerns a computer's disk, clock or work.
@@ -33,7 +36,19 @@ pub struct Problem {
     pub remedy: String,
 }
 
-/// The kinds of problem, in the order of the list. Later releases may add more.
+/// How much a problem matters.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ProblemLevel"))]
+#[serde(rename_all = "snake_case")]
+pub enum Level {
+    /// A room is silent or disturbed, or a bell, the alarm or stored data is at risk.
+    #[default]
+    Urgent,
+    /// It can wait, or only follows from another problem.
+    Note,
+}
+
+/// The kinds of problem, in their order within a level. Later releases may add more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ProblemCode"))]
 #[serde(rename_all = "snake_case")]
@@ -44,6 +59,8 @@ pub enum Code {
     NoDevice,
     /// A room is muted in its computer's sound settings.
     OutputMuted,
+    /// A room has been muted or at 0 % through a bell or an opening time.
+    RoomMuted,
     /// The program that switches a room's amplifier fails.
     AmplifierFailing,
     /// A node is silent, because it reaches fewer nodes than its station's quorum.
@@ -101,6 +118,7 @@ pub enum Code {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
     pub(crate) code: Code,
+    pub(crate) level: Level,
     /// Tells it from other conditions with the same code, even if its text changes.
     pub(crate) subject: String,
     pub(crate) room: Option<String>,
@@ -125,6 +143,7 @@ impl Problem {
         };
         Problem {
             code: condition.code,
+            level: condition.level,
             room: condition.room.clone(),
             computer: condition.computer.clone(),
             station: condition.station.clone(),
@@ -143,10 +162,11 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 28] = [
+    pub(crate) const ALL: [Code; 29] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::OutputMuted,
+        Code::RoomMuted,
         Code::AmplifierFailing,
         Code::NoQuorum,
         Code::NoSignal,
@@ -180,6 +200,21 @@ impl Code {
         name.as_str().unwrap_or_default().into()
     }
 
+    /// The level of such a problem, unless its circumstances change that.
+    fn usual_level(self) -> Level {
+        match self {
+            Code::MusicCannotStart
+            | Code::FolderUnavailable
+            | Code::SongsUnavailable
+            | Code::QuorumTooLow
+            | Code::RuleUnheard
+            | Code::FilesLeftOut
+            | Code::PlaylistIncomplete
+            | Code::EditOverruled => Level::Note,
+            _ => Level::Urgent,
+        }
+    }
+
     /// Whether the timetable finds such problems, and so has them among its warnings too.
     pub(crate) fn is_of_timetable(self) -> bool {
         matches!(
@@ -201,6 +236,7 @@ impl Condition {
         let text = sanitize(text.as_ref());
         Condition {
             code,
+            level: code.usual_level(),
             subject: text.clone(),
             room: None,
             computer: None,
@@ -216,6 +252,16 @@ impl Condition {
     pub(crate) fn about(self, subject: impl Into<String>) -> Condition {
         let subject = subject.into();
         Condition { subject, ..self }
+    }
+
+    #[must_use]
+    pub(crate) fn urgent_if(self, is_urgent: bool) -> Condition {
+        let level = if is_urgent {
+            Level::Urgent
+        } else {
+            Level::Note
+        };
+        Condition { level, ..self }
     }
 
     #[must_use]
@@ -257,7 +303,10 @@ impl Condition {
 pub(crate) fn lines<'a>(problems: impl IntoIterator<Item = &'a Problem>) -> String {
     let problems = problems.into_iter();
     problems
-        .map(|problem| format!("! {}\n", problem.in_words()))
+        .map(|problem| match problem.level {
+            Level::Urgent => format!("! {}\n", problem.in_words()),
+            Level::Note => format!("note: {}\n", problem.in_words()),
+        })
         .collect()
 }
 

@@ -69,7 +69,17 @@ pub(crate) fn table(
         out += &format!("! {} (or run lanradio dismiss)\n", missing.in_words());
     }
     let listed = problems.unwrap_or_default().iter();
-    out += &problem::lines(listed.filter(|one| !is_missing(status, one)));
+    // The leader's own line above says more about its unavailable songs.
+    let is_repeated = |one: &Problem| {
+        one.code == Code::SongsUnavailable
+            && status.unavailable.songs > 0
+            && one.computer.as_ref() == Some(&status.name)
+    };
+    out += &problem::lines(listed.filter(|one| !is_missing(status, one) && !is_repeated(one)));
+    out.extend(
+        problem::list(muted(status).map(|node| node.name.as_str()))
+            .map(|names| format!("muted or at 0 %: {}\n", sanitize(&names))),
+    );
     if everything {
         let station = sanitize(&status.station);
         let term = status.term.counter;
@@ -97,10 +107,12 @@ fn title(song: &SongSummary) -> String {
 fn summary(status: &StationStatus, problems: Option<&[Problem]>) -> String {
     let count = |is: fn(&NodeStatus) -> bool| status.nodes.iter().filter(|node| is(node)).count();
     let missing = status.missing.len();
+    let muted = muted(status).count();
     let has_problems = problems.is_some_and(|problems| !problems.is_empty());
     match (count(listens), count(is_degraded)) {
         (0, _) => String::new(),
         (listening, 0) if missing > 0 => format!(" · {listening} listening, {missing} missing"),
+        (listening, 0) if muted > 0 => format!(" · {listening} listening, {muted} muted"),
         (listening, 0) if problems.is_none() => {
             format!(" · {listening} listening, no list of problems (see lanradio doctor)")
         }
@@ -110,6 +122,13 @@ fn summary(status: &StationStatus, problems: Option<&[Problem]>) -> String {
         (listening, 0) => format!(" · {listening} listening, all well"),
         (listening, troubled) => format!(" · {listening} listening, {troubled} with problems (!)"),
     }
+}
+
+fn muted(status: &StationStatus) -> impl Iterator<Item = &NodeStatus> {
+    status
+        .nodes
+        .iter()
+        .filter(|node| node.muted == Some(true) || node.volume_percent == Some(0))
 }
 
 fn listens(node: &NodeStatus) -> bool {

@@ -24,7 +24,7 @@ pub(crate) enum RadioError {
     )]
     HlsNeedsPassphrase,
     /// The name was not resolved, the connection failed, or the response broke off.
-    #[error("{0}; check the address and the network")]
+    #[error("{}; check the address and the network", in_words(.0))]
     Unreachable(#[from] io::Error),
     #[error("the server closed the connection")]
     Closed,
@@ -95,6 +95,18 @@ impl RadioError {
     /// True if the server sent nothing in time.
     pub(super) fn is_timeout(&self) -> bool {
         matches!(self, RadioError::Unreachable(cause) if cause.kind() == ErrorKind::TimedOut)
+    }
+}
+
+/// Why a server cannot be reached, without the system's error number.
+fn in_words(error: &io::Error) -> String {
+    match error.kind() {
+        ErrorKind::ConnectionRefused => "the server is down or refuses connections".into(),
+        ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable => {
+            "the server cannot be reached".into()
+        }
+        ErrorKind::ConnectionReset => "the server has closed the connection".into(),
+        _ => error.to_string(),
     }
 }
 

@@ -134,6 +134,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::AmplifierFails => (5, 0),
         // Reopening a device interrupts these for a moment, and may cure a slow one.
         Cause::SinkMuted | Cause::StreamMuted | Cause::SlowDevice | Cause::OwnBuffer => (3, 2),
+        // A rule for the volume may start together with the music.
+        Cause::LeftMuted => (3, 0),
         // A founder needs a moment to collect its votes.
         Cause::NoQuorum => (2, 0),
         // When the majority changes, the old number is listed until the new one is.

@@ -8,6 +8,8 @@ pub const MAX_FAULTS: usize = 8;
 pub const AT_THE_DEVICE: &str = "device";
 /// The subject of [`Cause::CannotStore`] if the files are only in memory. It is a subject for the same reason.
 pub const IN_MEMORY: &str = "memory";
+/// The subject of [`Cause::SongsUnavailable`] if no song can play.
+pub const ALL_SONGS: &str = "all";
 
 /// Something that is wrong at a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +35,7 @@ pub enum Cause {
     RadioUnreachable,
     /// The station that it leads has songs to play, but keeps waiting for their frames.
     StationWaiting,
-    /// The station that it leads has songs that cannot be played.
+    /// The station that it leads has songs that cannot be played. The subject is [`ALL_SONGS`] if it is silent because of that.
     SongsUnavailable,
     /// The music of the rule with this id is due, but has not started.
     MusicCannotStart,
@@ -69,6 +71,8 @@ pub enum Cause {
     NoQuorum,
     /// The quorum of the station that it leads is no majority. The subject is the smallest majority.
     QuorumTooLow,
+    /// It has been muted or at 0 % through a bell or an opening time.
+    LeftMuted,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,

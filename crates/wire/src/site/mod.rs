@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::NodeId;
 use super::control::ControlError;
 use super::keys::address_bytes;
-pub use fault::{AT_THE_DEVICE, Cause, Fault, IN_MEMORY, MAX_FAULTS};
+pub use fault::{ALL_SONGS, AT_THE_DEVICE, Cause, Fault, IN_MEMORY, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{

@@ -15,6 +15,7 @@ from .entity import LanradioEntity
 
 PARALLEL_UPDATES = 0
 
+ATTR_LEVEL = "level"
 ATTR_PROBLEMS = "problems"
 
 
@@ -43,6 +44,9 @@ class ProblemSensor(LanradioEntity[SiteCoordinator], BinarySensorEntity):
     @property
     @override
     def extra_state_attributes(self) -> dict[str, Any]:
-        """Return the problems, the worst first."""
+        """Return the problems, the worst first, and the level of the worst."""
         problems = self.coordinator.data.problems
-        return {ATTR_PROBLEMS: [asdict(problem) for problem in problems]}
+        return {
+            ATTR_LEVEL: problems[0].level if problems else None,
+            ATTR_PROBLEMS: [asdict(problem) for problem in problems],
+        }

@@ -133,6 +133,7 @@ class Problem:
     """An entry in the list of problems."""
 
     code: str
+    level: str
     room: str | None
     since: str
     text: str
@@ -143,6 +144,8 @@ class Problem:
         """Parse a problem of the site's report."""
         return cls(
             code=problem["code"],
+            # Releases before 0.1.4 have only one level.
+            level=problem.get("level", "urgent"),
             room=problem["room"],
             since=problem["since"],
             text=problem["text"],
