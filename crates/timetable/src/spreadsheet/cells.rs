@@ -135,5 +135,9 @@ pub(super) fn is_sound(cell: &str) -> bool {
 }
 
 pub(super) fn is_am_or_pm(cell: &str) -> bool {
-    ["am", "pm"].contains(&&*cell.replace('.', "").to_lowercase())
+    ["am", "pm"].contains(
+        &&*cell
+            .replace(|c: char| c == '.' || c.is_whitespace(), "")
+            .to_lowercase(),
+    )
 }

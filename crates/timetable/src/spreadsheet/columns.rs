@@ -63,8 +63,11 @@ impl<'a> Table<'a> {
             return Err(no_times(&rest, header));
         }
         table.name_columns(warnings)?;
-        // Without their column of AM and PM, the times would be wrong.
-        let is_needed = |at: &usize| table.values(*at).any(is_am_or_pm);
+        // Without a column of AM and PM, or that of a weekday, the rules would be wrong.
+        let is_needed = |at: &usize| {
+            table.values(*at).any(is_am_or_pm)
+                || (0..7).any(|day| days::abbreviates(table.heading(*at), day))
+        };
         if table
             .unknown
             .iter()
@@ -186,6 +189,12 @@ impl<'a> Table<'a> {
         for at in 0..self.columns.len() {
             match self.columns[at] {
                 _ if self.unknown.contains(&at) => {}
+                Column::Label if self.heading(at) != "label" && self.is_mostly(at, is_time) => {
+                    warnings.push(format!(
+                        "The times in {} are taken for names, and do not ring.",
+                        self.name(at)
+                    ));
+                }
                 Column::Notes if !has_label => self.columns[at] = Column::Label,
                 Column::Notes | Column::Ignored if self.values(at).next().is_some() => {
                     warnings.push(format!("The import ignores {}.", self.name(at)));
@@ -199,10 +208,16 @@ impl<'a> Table<'a> {
     /// Corrects the kinds of columns where the start times are not under the heading that says so.
     fn find_start(&self, named: &mut [Option<Column>]) {
         let timed = Vec::from_iter((0..named.len()).filter(|at| self.is_mostly(*at, is_time)));
+        let may_be_spans = named.iter().flatten().any(|column| {
+            matches!(
+                column,
+                Column::Start | Column::Play | Column::Volume | Column::Every
+            )
+        });
         // "Period" may head times, "Date" dates with times, and "Salida" the only times.
         let starts = Vec::from_iter(timed.iter().filter(|at| match named[**at] {
             Some(Column::Start | Column::Label | Column::Days | Column::DayType) => true,
-            Some(Column::End) => timed.len() == 1 && !named.contains(&Some(Column::Start)),
+            Some(Column::End) => timed.len() == 1 && !may_be_spans,
             _ => false,
         }));
         // In "Hora, Inicio, Fin", the first column numbers the lessons.

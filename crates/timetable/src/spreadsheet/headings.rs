@@ -138,11 +138,16 @@ impl Column {
             let sunday = monday.checked_sub(1).map(|before| (before, 6));
             for (at, day) in week.chain(sunday) {
                 if days::abbreviates(&headings[at], day) {
-                    columns[at] = Some(Column::On(DayText {
-                        day_type: None,
-                        days: Some(WEEK[day].into()),
-                    }));
+                    columns[at] = Some(Column::of_weekday(day));
                 }
+            }
+        }
+        // French primary schools close on Wednesdays, so this `M` is Tuesday.
+        let is_short_week =
+            |four: &[String]| four.iter().map(|day| plain(day)).eq(["l", "m", "j", "v"]);
+        if let Some(monday) = headings.windows(4).position(is_short_week) {
+            for (at, day) in (monday..).zip([0, 1, 3, 4]) {
+                columns[at] = Some(Column::of_weekday(day));
             }
         }
         columns
@@ -150,6 +155,13 @@ impl Column {
 
     pub(super) fn can_hold_times(&self) -> bool {
         matches!(self, Column::Start | Column::End | Column::On(_))
+    }
+
+    fn of_weekday(day: usize) -> Column {
+        Column::On(DayText {
+            day_type: None,
+            days: Some(WEEK[day].into()),
+        })
     }
 }
 

@@ -99,3 +99,26 @@ fn unknown_columns_are_named_at_once_and_can_be_ignored() {
     assert_eq!(sheet.unknown_columns, ["Profesor", "Aviso", "Grupo"]);
     assert!(read(b"time,half\n8:00,PM", utf_8, &ignoring).is_err());
 }
+
+#[test]
+fn doubtful_sheets_are_not_misread_in_silence() {
+    assert_read(&[("Heure;L;M;J;V\n8h30;;x;;", "tue 08:30")]);
+    let ignoring = Defaults {
+        ignores_unknown: true,
+        ..Defaults::default()
+    };
+    for file in [
+        "play,until\nJazz,17:00",
+        "Hora;Mitad\n8:00;p. m.",
+        "Heure;L;M;J\n8h30;x;x;x",
+    ] {
+        assert!(read(file.as_bytes(), utf_8, &ignoring).is_err(), "{file}");
+    }
+    let warnings = sheet("Entrada;Clase;Salida\n7:55;8:00;14:00")
+        .unwrap()
+        .warnings;
+    assert!(
+        warnings.iter().any(|warning| warning.contains("Clase")),
+        "{warnings:?}"
+    );
+}
