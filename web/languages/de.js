@@ -131,7 +131,7 @@ export const texts = {
   'Somebody has already wished for this song.': 'Dieses Lied hat sich schon jemand gewünscht.',
   'The music is switched off, so wishes cannot play now.': 'Die Musik ist aus, daher sind gerade keine Wünsche möglich.',
   'A radio is on, so wishes cannot play now.': 'Es läuft Radio, daher sind gerade keine Wünsche möglich.',
-  'Live sound is on, so wishes cannot play now.': 'Es läuft Live-Ton, daher sind gerade keine Wünsche möglich.',
+  'Live sound is on, so wishes cannot play now.': 'Es läuft eine Live-Übertragung, daher sind gerade keine Wünsche möglich.',
   'One song is on repeat, so wishes cannot play now.': 'Ein Lied läuft in Dauerschleife, daher sind gerade keine Wünsche möglich.',
   'This wish is no longer waiting.': 'Dieser Wunsch ist nicht mehr offen.',
   'The queue is full.': 'Die Warteschlange ist voll.',
@@ -145,7 +145,7 @@ export const texts = {
   'The connection was lost.': 'Die Verbindung wurde unterbrochen.',
   'No computer responded. Try again.': 'Kein Computer hat geantwortet. Versuche es noch einmal.',
   'Cannot reach {name}. Is this device on its Wi-Fi?': '{name} ist nicht erreichbar. Ist dieses Gerät im richtigen WLAN?',
-  'The computer that served this page went offline. Switched to another one.':
+  'The computer that served this page went offline. Switched to another computer.':
     'Der Computer dieser Seite ist offline. Ein anderer hat übernommen.',
   'Files not added yet: {count}. Choose them again.': 'Noch nicht hinzugefügte Dateien: {count}. Wähle sie erneut aus.',
 };

@@ -117,7 +117,7 @@ export const texts = {
   // Uploads
   Upload: 'Subir',
   Uploads: 'Archivos subidos',
-  'Guest’s upload': 'Archivo de un cliente',
+  'Guest’s upload': 'Archivo de un invitado',
   'Drop music here to add it': 'Suelta música aquí para añadirla',
   waiting: 'en espera',
   'uploading…': 'subiendo…',
@@ -145,7 +145,7 @@ export const texts = {
   'The connection was lost.': 'Se perdió la conexión.',
   'No computer responded. Try again.': 'Ningún equipo respondió. Inténtalo de nuevo.',
   'Cannot reach {name}. Is this device on its Wi-Fi?': 'No hay conexión con {name}. ¿Está este dispositivo en su wifi?',
-  'The computer that served this page went offline. Switched to another one.':
+  'The computer that served this page went offline. Switched to another computer.':
     'El equipo que servía esta página se desconectó. Ahora se usa otro.',
   'Files not added yet: {count}. Choose them again.': 'Archivos sin añadir: {count}. Vuelve a elegirlos.',
 };

@@ -47,3 +47,8 @@ test('music keeps its kind, and a rule never gets two actions', () => {
   assert.equal(saved({ play: 'Soul' }, { play_kind: 'genre' }).play_kind, 'folder');
   assert.equal(saved({ play: 'Soul' }, { play: null, volume: 30 }).volume, null);
 });
+
+test('two edits do not make a span over midnight', () => {
+  const span = (/** @type {string} */ times) => ({ ...OPENED, when: `daily ${times}` });
+  assert.throws(() => mergeRule(span('08:00-17:00'), span('13:00-17:00'), span('08:00-12:00')), /Somebody else/);
+});

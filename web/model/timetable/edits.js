@@ -46,5 +46,9 @@ function mergeWhen(opened, edited, current) {
   // Only the node understands every way to type a time.
   if (!after.start) return edited;
   const { type, days, start, end, interval } = merge([['type'], ['days'], ['start'], ['end'], ['interval']], before, after, now);
+  // One phone's start and another's end must not make a span over midnight that neither has chosen.
+  const isOvernight = (/** @type {{ start: string, end: string }} */ span) => Boolean(span.end) && span.end <= span.start;
+  if (isOvernight({ start, end }) && !isOvernight(after) && !isOvernight(now))
+    throw new Error('Somebody else has just changed the times of this rule. Close this form, and open it again.');
   return [type, days, end ? `${start}-${end}` : start, interval && `every ${interval}`].filter(Boolean).join(' ');
 }

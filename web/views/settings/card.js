@@ -15,13 +15,16 @@ const code = origin => html`<${QrCode} origin=${origin} /><b>${origin}</b>`;
 export function GuestCard() {
   const [named, { name, guests }] = [namedOrigin(), state.site];
   const [chosen, setChosen] = useState('en');
-  const choose = async (/** @type {string} */ language) => {
+  const show = async (/** @type {string} */ language) => {
     if (!(await loadLanguage(language))) return notify('This language could not be loaded. Reload the page.');
     setChosen(language);
+  };
+  const choose = (/** @type {string} */ language) => {
     remember('card', language);
+    show(language);
   };
   useLayoutEffect(() => {
-    choose(recall('card') || browserLanguage());
+    show(recall('card') || browserLanguage());
   }, []);
   return html`<header class="title"><h1>Card for guests</h1>${button(null, 'Print', () => print(), { class: 'filled' })}</header>
     ${!guests && html`<p class="note alert">Guests are switched off, so this card does not work yet.</p>`}
