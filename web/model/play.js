@@ -90,7 +90,9 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
 async function recall(moved, target) {
   const waiting = moved.filter(({ id }) => roomsOn(target, expected('site')).some(room => room.id === id));
   const areBack = (await Promise.all(waiting.map(sendBack))).every(Boolean);
-  return waiting.length && areBack ? `Moved ${roomsLabel(waiting)} back.` : '';
+  // The site itself sends rooms home from an interlude that has failed, and may have been faster.
+  const back = moved.filter(room => waiting.includes(room) || roomsOn(room.station).some(({ id }) => id === room.id));
+  return back.length && areBack ? `Moved ${roomsLabel(back)} back.` : '';
 }
 
 /**
