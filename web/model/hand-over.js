@@ -47,5 +47,5 @@ export function takeHandOver() {
 /** @param {number} unsent How many uploads were lost. */
 export function reportFailover(unsent) {
   const lost = unsent > 0 ? t('Files not added yet: {count}. Choose them again.', { count: unsent }) : '';
-  notify(withNote(t('The computer that served this page went offline. Switched to another one.'), lost));
+  notify(withNote(t('The computer that served this page went offline. Switched to another computer.'), lost));
 }
