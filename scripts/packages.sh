@@ -15,24 +15,12 @@ version=$(field version) dist=$PWD/dist work=$target/packages
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>' 2>/dev/null || echo 'lanradio <root@localhost>')}
 
-licences() { # licences TRIPLE: ours, and those of all that is linked in; each text once
-    local crates name number
-    crates=$(cargo tree --locked --edges normal,no-proc-macro --target "$1" --prefix none --no-dedupe --format '{p}  {l}  {r}' | grep -v '^lanradio[ -]' | sort -u)
-    printf 'lanradio is under the MIT licence or Apache-2.0, at your choice. It contains:\n\n%s\n\n' "$crates"
-    {
-        sha256sum LICENSE-* web/*.LICENSE
-        while read -r name number _; do
-            find "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${number#v}" -maxdepth 2 -type f \
-                \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec sha256sum {} +
-        done <<<"$crates"
-    } | awk '!seen[$1]++' | while read -r _ name; do printf '\n==== %s\n\n' "${name#*/registry/src/*/}" && cat "$name"; done
-}
-
 linux() { # linux ARCHITECTURE: a .deb, and a .tar.gz of the same files
     local root=$work/$1 gnu glibc alsa='libasound2t64 | libasound2'
     gnu=$(gnu_of "$1")
     install -D -s --strip-program="$gnu-strip" "$(program_of "$1")" "$root/usr/bin/lanradio"
     cp -r "$work/share" "$root/usr/"
+    scripts/notices.sh "$(triple_of "$1")" >"$root/usr/share/doc/lanradio/LICENSES.txt"
     install -D -m 644 -t "$root/usr/lib/systemd/system" packaging/*.service
     install -D -m 644 -t "$root/usr/lib/systemd/system/shairport-sync.service.d" packaging/shairport-sync.service.d/*
     install -D packaging/airplay.sh "$root/usr/lib/lanradio/airplay"
@@ -70,13 +58,14 @@ windows() {
     local root=$work/windows
     install -D -s --strip-program="$(gnu_of windows)-strip" "$(program_of windows)" "$root/lanradio.exe"
     cp packaging/windows/* "$root/"
-    licences "$(triple_of windows)" >"$root/LICENSES.txt"
+    scripts/notices.sh "$(triple_of windows)" >"$root/LICENSES.txt"
     sed -i 's/\r\?$/\r/' "$root"/*.{txt,cmd}
     zip -q -9 -X -j "$dist/lanradio-$version-windows-amd64.zip" "$root"/*
 }
 
 home_assistant() { # a .zip to unpack in Home Assistant's configuration folder
     cp -r packaging/home-assistant "$work/"
+    cp LICENSE-* "$work/home-assistant/custom_components/lanradio/"
     sed -i "s/\"version\": \".*\"/\"version\": \"$version\"/" "$work/home-assistant/custom_components/lanradio/manifest.json"
     (cd "$work/home-assistant" && zip -q -9 -X -r "$dist/lanradio-$version-home-assistant.zip" custom_components -x '*/__pycache__/*')
 }
@@ -85,11 +74,10 @@ cargo build --profile "$profile" --locked # whatever is asked for: it writes the
 rm -rf "$work" "$dist" && mkdir -p "$dist"
 env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
-install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md CONTRIBUTING.md LICENSE-*
+install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE-*
 # The manual, and the pictures and licences to which the README links.
 find docs assets/README.md assets/*.png web/*.LICENSE -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
 install -m 644 -t "$work/share/doc/lanradio" packaging/copyright
-licences x86_64-unknown-linux-gnu >"$work/share/doc/lanradio/LICENSES.txt"
 printf 'lanradio (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \
     "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$work/share/doc/lanradio/changelog.gz"
 for system; do

@@ -10,9 +10,10 @@ triple_of() { # Rust's name
     case $1 in
     windows) echo x86_64-pc-windows-gnu ;;
     macos) echo aarch64-apple-darwin ;;
+    amd64) echo x86_64-unknown-linux-gnu ;;
     arm64) echo aarch64-unknown-linux-gnu ;;
     armhf) echo thumbv7neon-unknown-linux-gnueabihf ;; # every Pi from the 2 on has NEON
-    *) echo "no system is called $1; there are windows, macos, arm64 and armhf" >&2; return 2 ;;
+    *) echo "no system is called $1; there are windows, macos, amd64, arm64 and armhf" >&2; return 2 ;;
     esac
 }
 
