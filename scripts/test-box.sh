@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 . scripts/steps.sh
 
-step lintian --allow-root --fail-on error dist/*.deb
+step lintian --allow-root --fail-on error,warning dist/*.deb
 step scripts/box-images.sh
 step lan_tests box
 finish
