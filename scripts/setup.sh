@@ -1,7 +1,7 @@
 #!/bin/sh
 # Is everything here that `make LEVEL` needs? Looks first; installs what is missing where it may; else says what to do.
 #
-#   scripts/setup.sh build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check
+#   scripts/setup.sh build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check|cargo-deny|actionlint
 #
 # Without this, a machine with no cmake answers with a build script's panic of fifty lines. It installs only with
 # apt-get, and only as root or with a sudo that asks nothing; otherwise it stops with one line that can be pasted.
@@ -13,9 +13,9 @@ oldest_minor=88 # rust-version of Cargo.toml is 1.88
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
 case $level in
-build | test | lint | check-windows | check-macos | fuzz | manual | packages) ;;
+build | test | lint | check-windows | check-macos | fuzz | manual | packages | cargo-deny | actionlint) ;;
 test-lan | test-box | figures | release-check) [ "$(id -u)" = 0 ] || { echo "lanradio set-up: network namespaces need root; run make with  sudo -E" >&2; exit 1; } ;;
-*) echo "usage: $0 build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check" >&2; exit 2 ;;
+*) echo "usage: $0 build|test|lint|check-windows|check-macos|fuzz|test-lan|test-box|figures|manual|packages|release-check|cargo-deny|actionlint" >&2; exit 2 ;;
 esac
 
 say() { echo "lanradio set-up: $*" >&2; }
@@ -229,7 +229,24 @@ install_mdbook() { # into the target folder, unless mdBook 0.5 is on the PATH
     cargo install --locked --debug --root "$books" --no-default-features --features search --version 0.5.2 mdbook >&2
 }
 
+install_checker() { # install_checker PROGRAM VERSION: into the target folder, unless it is on the PATH
+    prefix=$target/$1
+    if has "$1" || [ -x "$prefix/bin/$1" ]; then return; fi
+    say "installing $1 into $prefix"
+    if has micromamba; then
+        micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$1=$2" >&2
+    elif [ "$1" = cargo-deny ]; then
+        cargo install --locked --debug --root "$prefix" --version "^$2" "$1" >&2
+    else
+        stop "$1 is missing: put it on the PATH, or install micromamba, which fetches it"
+    fi
+}
+
 check_rust
+case $level in
+cargo-deny) install_checker cargo-deny 0.19; exit ;;
+actionlint) install_checker actionlint 1.7; exit ;;
+esac
 [ "$level" != manual ] || { install_mdbook && exit; } || stop "could not install mdBook 0.5: see the messages above"
 look
 [ -z "$what" ] || { install_with_apt && look; } || true
