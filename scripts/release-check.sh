@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Checks what a release promises: nodes of earlier releases play along, the API matches its description, Home Assistant controls
-# a site, the manual builds, and every package installs and plays.
+# a site, the manual builds, and every package installs and plays. A second run on the same commit skips the steps that have passed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 . scripts/steps.sh
+# shellcheck source=scripts/checklist.sh
+. scripts/checklist.sh
 
 work=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release-check
 
@@ -34,32 +36,46 @@ sample_files() {
         LANRADIO_SAMPLES=${LANRADIO_SAMPLES:-$work/samples} cargo test --workspace --locked --profile optimised --test files samples -- --ignored
 }
 
-under_wine() {
-    local test=(scripts/cross.sh windows test --profile optimised --workspace --exclude lanradio-testkit --lib --test sim)
-    "${test[@]}" --no-run && scripts/own-network.sh "${test[@]}" -- --include-ignored "${skip_other_jobs[@]}"
+build_packages() {
+    scripts/packages.sh && cp dist/SHA256SUMS "$record/"
 }
 
+has_packages() { # true if dist/ holds what build_packages made from this commit; `make test-box`, for one, replaces it
+    (cd dist && sha256sum --check --status "$record/SHA256SUMS") 2>/dev/null
+}
+
+with_packages() { # with_packages COMMAND...: a pass with another commit's packages must not be remembered
+    has_packages || { echo "dist/ lacks this commit's packages: the step 'packages' has to pass first" >&2; return 1; }
+    "$@"
+}
+
+open_checklist "$work/passed/${PACKAGE_PROFILE:-dist}"
+has_packages || rm -f "$record/packages"
+
+add_step dependencies make --no-print-directory check-dependencies
+add_step workflows make --no-print-directory check-workflows
+add_step oldest-rust make --no-print-directory check-oldest-rust
 # CI runs the quick tests only in the optimised build.
-step make --no-print-directory test TEST_PROFILE=dev
-step make --no-print-directory check-macos
-step scripts/fuzz.sh 0
-# Each release has tests of its own: 6c19b42 has no passphrases, and the site came with 16134ff4.
-step with_release 6c19b42 'not test(/mixed_site/)'
-step with_release b316df9 'test(/released::/) - test(/mixed_site/)'
-step with_release 16134ff4 'test(/network::released::|mixed_site/)'
-step with_release 7690fc6e 'test(/network::released::|mixed_site/)'
-step with_passphrase
-step scripts/with-pipewire.sh bash -c '. scripts/steps.sh; lan_tests pipewire'
-step make --no-print-directory manual
-step sample_files
-step scripts/check-api.sh
-step scripts/check-home-assistant.sh
-step scripts/packages.sh
-step scripts/test-box.sh
-step under_wine
-step lan_tests systems
-step tests/installed/cargo.sh
-step tests/installed/deb.sh debian
-step tests/installed/deb.sh ubuntu
-step tests/installed/airplay.sh
-finish
+add_step quick-tests make --no-print-directory test TEST_PROFILE=dev
+add_step macos make --no-print-directory check-macos
+add_step fuzz-build scripts/fuzz.sh 0
+# Each release has tests of its own: 0.1.0 has no passphrases, and the site came with 0.1.2.
+add_step with-0.1.0 with_release 6c19b42 'not test(/mixed_site/)'
+add_step with-0.1.1 with_release b316df9 'test(/released::/) - test(/mixed_site/)'
+add_step with-0.1.2 with_release 16134ff4 'test(/network::released::|mixed_site/)'
+add_step with-0.1.3 with_release 7690fc6e 'test(/network::released::|mixed_site/)'
+add_step passphrase with_passphrase
+add_step pipewire scripts/with-pipewire.sh bash -c '. scripts/steps.sh; lan_tests pipewire'
+add_step manual make --no-print-directory manual
+add_step sample-files sample_files
+add_step http-api scripts/check-api.sh
+add_step home-assistant scripts/check-home-assistant.sh
+add_step packages build_packages
+add_step boxes with_packages scripts/test-box.sh
+add_step wine scripts/test-portable.sh wine
+add_step systems with_packages lan_tests systems
+add_step install-cargo tests/installed/cargo.sh
+add_step install-debian with_packages tests/installed/deb.sh debian
+add_step install-ubuntu with_packages tests/installed/deb.sh ubuntu
+add_step airplay with_packages tests/installed/airplay.sh
+run_checklist
