@@ -16,6 +16,7 @@ mod headings;
 mod layout;
 mod rules;
 mod spelling;
+mod table;
 #[cfg(test)]
 mod tests;
 mod times;
@@ -82,7 +83,7 @@ fn from_rows(
     defaults: &Defaults,
     mut warnings: Vec<String>,
 ) -> Result<Sheet, Refusal> {
-    let table = columns::Table::find(rows, defaults.ignores_unknown, &mut warnings)?;
+    let table = table::Table::find(rows, defaults.ignores_unknown, &mut warnings)?;
     let rules = rules::read(&table, defaults, &mut warnings)?;
     Ok(Sheet {
         rules,

@@ -7,11 +7,11 @@ use super::cells::{
     UNNAMED_STATION, day_text, is_blank, means_all_rooms, not_a_time, not_an_entry, rooms, switch,
     volume,
 };
-use super::columns::Table;
 use super::days::{self, ANY_TYPE, DayText};
 use super::grid::Row;
 use super::headings::Column;
 use super::layout::{ONE_TABLE, is_time};
+use super::table::Table;
 use super::times::Entry;
 use crate::days::DayType;
 use crate::refusal::{Refusal, quoted};
