@@ -1,4 +1,4 @@
-//! Gives a release build a version that names its commit, such as `0.1.3+16134ff4`.
+//! Gives a release build a version that names its commit, such as `0.1.4+1a2b3c4d`.
 //!
 //! Debug builds have the plain version, because every commit would otherwise recompile the program and its tests.
 

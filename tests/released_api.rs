@@ -1,4 +1,4 @@
-//! A program written for the first release (commit 6c19b42). It must compile unchanged, send a song and hear it.
+//! A program written for release 0.1.0. It must compile unchanged, send a song and hear it.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};

@@ -78,7 +78,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     ]
 }
 
-/// Without a supplement, it is a volume of release 16134ff4.
+/// Without a supplement, it is a volume of release 0.1.2.
 fn example(first_id: u64, has_supplement: bool) -> Volume {
     let mut builder = VolumeBuilder::new(VolumeId(first_id));
     let songs = [

@@ -2,7 +2,7 @@
 
 /// This build's version. In an optimised build from a git checkout, the commit follows after a `+`.
 pub(crate) const VERSION: &str = env!("BUILD_VERSION");
-/// The version that the releases 6c19b42, b316df9 and 16134ff4 all report. Their beacons have no version field.
+/// The version that releases 0.1.0, 0.1.1 and 0.1.2 all report. Their beacons have no version field.
 pub(crate) const EARLY_RELEASES: &str = "0.1.0";
 
 /// A version without its commit.

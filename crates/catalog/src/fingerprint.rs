@@ -14,12 +14,12 @@ use crate::volume::Volume;
 pub(crate) struct Fingerprint {
     /// A hash of the length and the tags.
     pub(crate) tags: u64,
-    /// The size of the file; 0 in a volume of release 16134ff4.
+    /// The size of the file; 0 in a volume of release 0.1.2.
     pub(crate) bytes: u64,
 }
 
 impl Fingerprint {
-    /// Whether this is the song of the file `other`. Release 16134ff4 did not record sizes, so its songs are recognised by the rest.
+    /// Whether this is the song of the file `other`. Release 0.1.2 did not record sizes, so its songs are recognised by the rest.
     pub(crate) fn matches(self, other: Fingerprint) -> bool {
         self.tags == other.tags && (self.bytes == other.bytes || self.bytes == 0)
     }

@@ -252,7 +252,7 @@ fn leader_first(station: &str, site: &Site, directory: &Directory) -> Vec<Socket
     nodes
 }
 
-/// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 16134ff4 comes last,
+/// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 0.1.2 comes last,
 /// because it lacks most rules for guests. It reports no version.
 fn rank(node: &Presence) -> (Option<bool>, bool, bool) {
     let off_air = (node.playback == Playback::Waiting).then_some(node.speaker.is_some());
@@ -291,7 +291,7 @@ fn locate(
         return Err(Refusal::Ambiguous { name, ids }.into());
     };
     let name = &speaker.name;
-    // Release 16134ff4 reports no version.
+    // Release 0.1.2 reports no version.
     if speaker.is_online() && speaker.version.is_none() {
         return Err(Refusal::Released(name.clone()).into());
     }

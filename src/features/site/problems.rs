@@ -32,7 +32,7 @@ pub(crate) fn overruled_edit(site: &Site) -> Option<Symptom> {
     Some(Symptom::about(Cause::EditOverruled, &setting))
 }
 
-/// Adds the problems that a report shows by itself, because a node of release 16134ff4 lists none.
+/// Adds the problems that a report shows by itself, because a node of release 0.1.2 lists none.
 pub(super) fn with_evident_problems(mut report: Report) -> Report {
     if !report.problems.is_empty() {
         return report;

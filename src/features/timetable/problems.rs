@@ -188,7 +188,7 @@ pub(crate) fn of_single_song(music: &str, title: &str) -> Condition {
     )
 }
 
-/// The condition of music that the nodes of release 16134ff4 on these computers take for something else.
+/// The condition of music that the nodes of release 0.1.2 on these computers take for something else.
 pub(crate) fn of_misread_music(music: &str, kind: MusicKind, computers: &str) -> Condition {
     Condition::new(
         Code::MusicCannotStart,

@@ -137,7 +137,7 @@ mod tests {
         site
     }
 
-    /// `file`, with further resident speakers. Like a file of release 16134ff4, it has no identity.
+    /// `file`, with further resident speakers. Like a file of release 0.1.2, it has no identity.
     fn with_speakers(mut file: Contents, speakers: &[u64]) -> Contents {
         let field = Field {
             stamp: Stamp {

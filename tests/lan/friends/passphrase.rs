@@ -322,7 +322,7 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
 #[test]
 #[ignore = "run by make release-check"]
 fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
-    let program = std::env::var("LANRADIO_RELEASED").expect("a program of 6c19b42");
+    let program = std::env::var("LANRADIO_RELEASED").expect("a program of 0.1.0");
     let lan = Lan::new(3);
     lan.lock();
     let (new, room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));

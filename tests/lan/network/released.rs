@@ -73,12 +73,12 @@ fn play_without_multicast(room_is_old: bool) {
     if room_is_old {
         assert_eq!(room.last_stat("rejected"), 0);
     } else if sender.last_stat("rejected") > 0 {
-        assert_only_messages_of_b316df9_are_unknown(&sender, &capture, &lan.hosts[1]);
+        assert_only_messages_of_0_1_1_are_unknown(&sender, &capture, &lan.hosts[1]);
     }
 }
 
-/// The first release counts every message that it does not know, including those that a room of b316df9 sends too.
-fn assert_only_messages_of_b316df9_are_unknown(sender: &Process, capture: &Capture, room: &Host) {
+/// The first release counts every message that it does not know, including those that a room of 0.1.1 sends too.
+fn assert_only_messages_of_0_1_1_are_unknown(sender: &Process, capture: &Capture, room: &Host) {
     /// The highest message number of the first release.
     const TIME: u8 = 10;
     /// Loudness, Held and Goodbye.

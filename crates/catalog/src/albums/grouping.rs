@@ -13,7 +13,7 @@ use crate::union::{Name, Ranks, Union};
 /// The evidence that the grouping uses.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Rules {
-    /// Those of release 16134ff4, which knows no compilation tag, and no discs in names other than folders like `CD1`.
+    /// Those of release 0.1.2, which knows no compilation tag, and no discs in names other than folders like `CD1`.
     Released,
     Current,
 }

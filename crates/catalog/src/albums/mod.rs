@@ -1,6 +1,6 @@
 //! The albums of a catalog, and their ids.
 //!
-//! An id is a hash of an artist and a title, as release 16134ff4 groups the songs. An album that it lists in several parts has the id of the
+//! An id is a hash of an artist and a title, as release 0.1.2 groups the songs. An album that it lists in several parts has the id of the
 //! first, and is also found by those of the others. Ids that scripts have kept, or that older nodes send, therefore stay valid.
 
 mod grouping;
@@ -92,7 +92,7 @@ impl Albums {
     }
 }
 
-/// For each song that has an album tag, the id of its album in release 16134ff4.
+/// For each song that has an album tag, the id of its album in release 0.1.2.
 fn released_ids(union: &Union, ranks: &Ranks) -> Vec<AlbumId> {
     let mut ids = vec![AlbumId::default(); union.entries.len()];
     let albums = grouping::albums(union, ranks, Rules::Released);

@@ -90,7 +90,7 @@ impl<'a> Song<'a> {
         std::iter::once(own).chain(all.filter(move |id| *id != own))
     }
 
-    /// The first of [`Song::files`] whose volume is available, or else its own. A node of release 16134ff4 knows no other copies.
+    /// The first of [`Song::files`] whose volume is available, or else its own. A node of release 0.1.2 knows no other copies.
     pub fn available_file(&self) -> SongId {
         let mut files = self.files();
         let is_there = |file: &SongId| {

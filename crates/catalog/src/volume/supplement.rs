@@ -1,4 +1,4 @@
-//! The part of a volume that release 16134ff4 does not know.
+//! The part of a volume that release 0.1.2 does not know.
 //!
 //! That release refuses any change of the table's layout. But it passes on and stores every locator unchanged, and never interprets those
 //! of other nodes. So the supplement travels as text at the end of the locators. A volume thus has one form and one digest in all

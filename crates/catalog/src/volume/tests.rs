@@ -166,7 +166,7 @@ fn any_changed_byte_gives_an_error_or_a_usable_volume() {
     }
 }
 
-/// The table of release 16134ff4, which must never change here.
+/// The table of release 0.1.2, which must never change here.
 type Released = (u64, [(String, Vec<u32>); 5], Vec<ReleasedRow>);
 type ReleasedRow = (u64, i64, [u32; 8], [u16; 2], [bool; 2]);
 

@@ -3,7 +3,7 @@
 //! Each leader claims the station for its side, and both compare the same two claims. If the two still have one station id, the result
 //! decides their contest for the lead. Otherwise the loser ends its station, and joins the other.
 //!
-//! Release 16134ff4 makes no claims. Against a leader of that release, each resumed station offers its version instead, and the older one
+//! Release 0.1.2 makes no claims. Against a leader of that release, each resumed station offers its version instead, and the older one
 //! yields. A station that was never resumed offers nothing, and wins against one that was resumed recently.
 
 use std::cmp::Ordering;

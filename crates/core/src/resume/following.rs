@@ -77,7 +77,7 @@ impl Resumer {
         if !site.is_settled || site.history.has_ended(broadcast.lineage) {
             return true;
         }
-        // A queue that fewer than half as many rooms played comes from a stray node. Files of release 16134ff4 have no room count.
+        // A queue that fewer than half as many rooms played comes from a stray node. Files of release 0.1.2 have no room count.
         let is_stray = rooms > 0 && node.rooms(Duration::ZERO) > rooms.saturating_mul(2);
         let is_stale = !is_stray
             && self

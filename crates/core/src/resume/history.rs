@@ -30,7 +30,7 @@ pub struct Ending {
     pub broadcast: Broadcast,
     /// A user has stopped it.
     pub was_stopped: bool,
-    /// The side on which it ended, with the end itself as its last command. Release 16134ff4 does not record this.
+    /// The side on which it ended, with the end itself as its last command. Release 0.1.2 does not record this.
     pub side: Option<Side>,
 }
 
@@ -94,7 +94,7 @@ impl Ending {
     /// The field that records this as the latest end of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
         let mut text = format(self.broadcast, self.was_stopped);
-        // Release 16134ff4 ignores the additional words.
+        // Release 0.1.2 ignores the additional words.
         if let Some(Side {
             rooms,
             command,

@@ -29,7 +29,7 @@ pub struct Position {
     pub buffer_ms: u32,
     /// The station's quorum.
     pub quorum: u16,
-    /// The number of speakers that played it; 0 in files of release 16134ff4, whose records end before this field.
+    /// The number of speakers that played it; 0 in files of release 0.1.2, whose records end before this field.
     #[serde(deserialize_with = "appended")]
     pub rooms: u16,
     /// The last command of a user, if its time is known.

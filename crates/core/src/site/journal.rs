@@ -1,7 +1,7 @@
 //! The document on a resident node's disk: a journal of fields.
 //!
 //! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their order does
-//! not matter. The site's identity comes after the fields of a record, where release 16134ff4 ignores it.
+//! not matter. The site's identity comes after the fields of a record, where release 0.1.2 ignores it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn file_with_an_identity_is_intact_for_16134ff4() {
+    fn file_with_an_identity_is_intact_for_0_1_2() {
         let mut bench = Bench::new();
         let identity = crate::site::membership::found(9);
         bench.journal.set_identity(identity);

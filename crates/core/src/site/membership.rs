@@ -99,7 +99,7 @@ pub(super) fn found(id: u64) -> Identity {
     }
 }
 
-/// The identity of a site that release 16134ff4 has stored; `None` if it has no residents. All such sites share one id, because their files
+/// The identity of a site that release 0.1.2 has stored; `None` if it has no residents. All such sites share one id, because their files
 /// cannot distinguish another building from a spare node that has missed some changes.
 pub(super) fn inherit(stored: &Document) -> Option<Identity> {
     let residents = Row::residents(stored).count();

@@ -13,7 +13,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::Stamp;
 use lanradio_wire::site::time::PLAUSIBLE_US;
 
-/// The counters that hold a time. Lower ones are Lamport counters, and higher ones are forged. Release 16134ff4 does not spread a counter
+/// The counters that hold a time. Lower ones are Lamport counters, and higher ones are forged. Release 0.1.2 does not spread a counter
 /// in this range to other fields, and adds 1 to it when it edits the field.
 const TIMED: Range<u64> = 1 << 48..1 << 63;
 /// The unit of the low part.

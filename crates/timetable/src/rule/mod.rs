@@ -40,7 +40,7 @@ pub struct Rule {
     pub when: When,
     /// What it does.
     pub action: Action,
-    /// What its music names, if that is known. It is not part of the action, whose hash must be the same as in release 16134ff4.
+    /// What its music names, if that is known. It is not part of the action, whose hash must be the same as in release 0.1.2.
     pub music_kind: Option<MusicKind>,
     /// The names or IDs of the rooms that it addresses. If empty, it addresses the rooms on `station`, or else all rooms.
     pub rooms: Vec<String>,
@@ -242,7 +242,7 @@ impl Rule {
             kind: rule.music_kind.map(|kind| kind.as_str().into()),
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
-        // A rule that an older node (16134ff4) accepted may leave no room for the row.
+        // A rule that an older node (0.1.2) accepted may leave no room for the row.
         if text.len() > MAX_VALUE_BYTES && stored.sound_row.take().is_some() {
             return serde_json::to_string(&stored).unwrap_or_default();
         }
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn kind_is_stored_beside_the_fields_of_16134ff4_and_an_unknown_one_is_ignored() {
+    fn kind_is_stored_beside_the_fields_of_0_1_2_and_an_unknown_one_is_ignored() {
         let rule = typed("genre:Jazz");
         let stored = rule.to_stored(None);
         let without = stored.replace(r#","kind":"genre""#, "");

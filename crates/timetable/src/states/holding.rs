@@ -27,7 +27,7 @@ pub(super) struct State {
     pub(super) rule: RuleId,
     /// `None` after the end of the rule's span.
     pub(super) action: Option<Action>,
-    /// The kind of the action's music. It is no part of `id`, because release 16134ff4 does not know it.
+    /// The kind of the action's music. It is no part of `id`, because release 0.1.2 does not know it.
     pub(super) music_kind: Option<MusicKind>,
     /// True if the state is a span that has not ended.
     pub(super) is_span: bool,

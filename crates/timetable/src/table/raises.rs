@@ -3,7 +3,7 @@
 //! A *raise* is one activation of the alarm, and has its own field. Clearing the alarm deletes the raises that the clearing node knows, so
 //! it never ends an alarm that this node has not seen.
 //!
-//! Older nodes (release 16134ff4) read and write only the summary field, `alarm`. Current nodes write either a copy of the current raise
+//! Older nodes (release 0.1.2) read and write only the summary field, `alarm`. Current nodes write either a copy of the current raise
 //! there, marked as a copy, or the text `off`. Any other value comes from an older node, and replaces the raises that were stamped before
 //! it. All these fields are in one row, so that their stamps can be compared.
 

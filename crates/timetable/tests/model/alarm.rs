@@ -63,7 +63,7 @@ impl School {
         self.run(5);
     }
 
-    /// Edits the alarm as a room that runs release 16134ff4 does.
+    /// Edits the alarm as a room that runs release 0.1.2 does.
     fn edit_as_released(&mut self, room: usize, alarm: Option<Alarm>) {
         let value = alarm.map(|alarm| Value::Text(serde_json::to_string(&alarm).unwrap()));
         let site = &mut self.rooms[room].site;
@@ -135,7 +135,7 @@ impl School {
         })
     }
 
-    /// The alarm sound that release 16134ff4 would read from this room's document.
+    /// The alarm sound that release 0.1.2 would read from this room's document.
     fn released_sound(&self, room: usize) -> Option<String> {
         let Value::Text(text) = self.rooms[room]
             .site
@@ -308,7 +308,7 @@ fn alarm_that_is_still_sounding_on_the_other_side_spreads() {
 }
 
 #[test]
-fn room_with_16134ff4_raises_and_ends_the_alarm() {
+fn room_with_0_1_2_raises_and_ends_the_alarm() {
     let mut school = School::new();
     school.raise(0, "siren");
     school.edit_as_released(2, None);

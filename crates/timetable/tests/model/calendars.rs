@@ -70,7 +70,7 @@ fn import(site: &mut Site, events: &[&str], words: &[&str]) -> Plan {
     plan
 }
 
-/// The special days, which release 16134ff4 must read alike.
+/// The special days, which release 0.1.2 must read alike.
 fn days(site: &Site) -> Vec<String> {
     let special = site.table().calendar.special;
     assert_eq!(special, as_released(site));
@@ -80,7 +80,7 @@ fn days(site: &Site) -> Vec<String> {
         .collect()
 }
 
-/// The special days as release 16134ff4 reads them: it skips unknown members, and the latest row for the same days counts.
+/// The special days as release 0.1.2 reads them: it skips unknown members, and the latest row for the same days counts.
 fn as_released(site: &Site) -> Vec<SpecialDay> {
     let mut fields = Vec::from_iter(
         site.document

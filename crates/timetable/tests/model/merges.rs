@@ -44,7 +44,7 @@ fn rung(site: &Site) -> Vec<u8> {
 
 #[test]
 fn assumed_zone_never_beats_a_chosen_one() {
-    // Release 16134ff4 stamps its edits without a time.
+    // Release 0.1.2 stamps its edits without a time.
     for is_released in [false, true] {
         let mut school = Site::empty();
         let mut desk = school.fork();

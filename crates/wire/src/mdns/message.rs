@@ -193,7 +193,7 @@ impl Response {
         })
     }
 
-    /// True if the sender may be a node of the release b316df9 that renames itself once it hears the announcement of `ours`.
+    /// True if the sender may be a node of release 0.1.1 that renames itself once it hears the announcement of `ours`.
     pub fn yields_to(&self, ours: &Records) -> bool {
         self.rivals(ours).any(|theirs| {
             let own = ours.all().filter(|record| record.name == theirs.name);

@@ -1,4 +1,4 @@
-//! The stateless responder of the release b316df9, which is part of the released API.
+//! The stateless responder of release 0.1.1, which is part of the released API.
 //!
 //! It does not probe. Of two nodes with one name, the one whose host name and port sort later is renamed. The tests of the current
 //! responder use it as a model of released nodes.

@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn beacon_of_16134ff4_parses_with_an_empty_version() {
+    fn beacon_of_0_1_2_parses_with_an_empty_version() {
         let current = beacon(presence("0.1.3", Vec::new()));
         let bytes = current.to_bytes();
         assert_eq!(Packet::parse(&bytes), Ok(current));
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_follow_all_fields_of_16134ff4() {
+    fn settings_follow_all_fields_of_0_1_2() {
         let without = beacon(presence("", Vec::new())).to_bytes();
         let released = without.strip_suffix(&[0; 4]).unwrap();
         let with = beacon(Presence {

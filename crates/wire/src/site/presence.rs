@@ -39,13 +39,13 @@ pub struct Presence {
     pub clock: ClockOffer,
     /// The digest of the timetable's sounds that it holds; 0 if it holds none.
     pub sounds: u64,
-    /// Its version of lanradio; empty for release 16134ff4, whose beacons end before this field.
+    /// Its version of lanradio; empty for release 0.1.2, whose beacons end before this field.
     #[serde(deserialize_with = "appended")]
     pub version: String,
-    /// The site that it belongs to; `None` for release 16134ff4, and until the node has met a resident.
+    /// The site that it belongs to; `None` for release 0.1.2, and until the node has met a resident.
     #[serde(deserialize_with = "appended")]
     pub identity: Option<Identity>,
-    /// What is wrong at the node; empty for release 16134ff4.
+    /// What is wrong at the node; empty for release 0.1.2.
     #[serde(deserialize_with = "appended")]
     pub faults: Vec<Fault>,
     /// The settings of its loudspeaker that [`Speaker`] has no field for. A missing one is at its default if a higher number is

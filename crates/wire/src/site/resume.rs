@@ -15,7 +15,7 @@ pub enum Message {
         /// The state that the sender has stored.
         version: Version,
     },
-    /// The sender leads a station, and has heard another leader. Release 16134ff4 rejects this as malformed.
+    /// The sender leads a station, and has heard another leader. Release 0.1.2 rejects this as malformed.
     Claim {
         /// The station's name.
         station: String,

@@ -165,7 +165,7 @@ impl Choice {
             .ok_or(RequestError::NotInLibrary(wanted))
     }
 
-    /// Whether a node of release 16134ff4 finds the same music. It groups albums and artists differently, searches differently, and knows
+    /// Whether a node of release 0.1.2 finds the same music. It groups albums and artists differently, searches differently, and knows
     /// no genres, years or playlist files.
     pub(crate) fn is_same_for_older_node(&self, saved: &Saved) -> bool {
         match self {

@@ -185,7 +185,7 @@ impl<'a> Pass<'a> {
         }
         let mut renamed = old.clone();
         apply_sheet(&mut renamed, &found.item);
-        // A record of release 16134ff4 has no stamp, so its file is read again for the facts that it lacks.
+        // A record of release 0.1.2 has no stamp, so its file is read again for the facts that it lacks.
         let is_same = (old.source, old.stamp) == (new.source, new.stamp)
             && old.locator == new.locator
             && (found.item.part.is_none() || (old == renamed && old.track == new.track));

@@ -24,7 +24,7 @@ pub(crate) enum List {
     Received,
     /// No node of a site was found.
     NoNode,
-    /// The node runs release 16134ff4, which keeps no list. The report has only the problems that are evident from it.
+    /// The node runs release 0.1.2, which keeps no list. The report has only the problems that are evident from it.
     Outdated,
     /// The request has failed, for this reason.
     Failed(String),

@@ -59,7 +59,7 @@ impl Status {
         }
     }
 
-    /// Whether the leader runs 6c19b42 or b316df9. Sites came in the same release as the field `waiting`.
+    /// Whether the leader runs 0.1.0 or 0.1.1. Sites came in the same release as the field `waiting`.
     pub(crate) fn predates_sites(&self) -> bool {
         self.station.waiting.is_none()
     }

@@ -80,7 +80,7 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
         client.upload(endpoint, &query, bytes)
     };
     let import = send().map_err(|error| cannot_import(&task.file, &error))?;
-    // Release 16134ff4 answers without a type.
+    // Release 0.1.2 answers without a type.
     if import.r#type.is_empty() {
         client.console.warn(
             "an older lanradio carried out this import, so it used no remembered titles and replaced nothing; import the file again on a \
@@ -200,7 +200,7 @@ fn missing_sounds(
     Ok(missing)
 }
 
-/// Release 16134ff4 has no previews, and would skip the parameters that it does not know.
+/// Release 0.1.2 has no previews, and would skip the parameters that it does not know.
 fn is_older_release(site: &Report) -> bool {
     site.title_choices.is_none()
 }

@@ -10,7 +10,7 @@ use lanradio_wire::time::Instant;
 const INTERVAL_MS: u64 = 250;
 /// The number of probes that the RFC asks for.
 const PROBES: u8 = 3;
-/// A node of release b316df9 answers only once a second, even to a probe. A round for a disputed name must outlast that second.
+/// A node of release 0.1.1 answers only once a second, even to a probe. A round for a disputed name must outlast that second.
 const DISPUTE_PROBES: u8 = 5;
 /// The loser of a tie-break waits until the winner has finished probing.
 const DEFERRAL: Duration = Duration::from_secs(1);

@@ -146,7 +146,7 @@ fn untagged_files_are_told_apart_by_their_names() {
 
 #[test]
 fn old_id_finds_a_moved_song_and_names_a_lost_one() {
-    // A volume of release 16134ff4 has no sizes.
+    // A volume of release 0.1.2 has no sizes.
     for old_bytes in [900, 0] {
         let old = sized(1, old_bytes, &ALBUM);
         let former = FormerSongs::of(&old, |_| true);

@@ -44,7 +44,7 @@ impl Editor<'_> {
         mut values: Vec<(Key, Value)>,
         site: Option<Identity>,
     ) -> Result<(), Refusal> {
-        // Release 16134ff4 exports these even when they no longer count, and a new stamp would revive them.
+        // Release 0.1.2 exports these even when they no longer count, and a new stamp would revive them.
         values.retain(|(key, _)| !schema::depends_on_stamp(key));
         let addresses: Vec<_> = values
             .extract_if(.., |(key, _)| key.table == ADDRESSES)

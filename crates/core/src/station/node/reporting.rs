@@ -56,7 +56,7 @@ impl Node {
             .poll_timeout(&self.common.session.roster)
     }
 
-    /// Sends the count of cuts. A count of 0 is left out, because a leader of release 16134ff4 counts this message as unknown.
+    /// Sends the count of cuts. A count of 0 is left out, because a leader of release 0.1.2 counts this message as unknown.
     fn send_cuts(&mut self, leader: Option<SocketAddr>) {
         let cuts = Cuts {
             station: self.common.config.station,

@@ -1,4 +1,4 @@
-//! The adapter for nodes of the releases 6c19b42 and b316df9: their formats, and the behaviour that exists only for them.
+//! The adapter for nodes of releases 0.1.0 and 0.1.1: their formats, and the behaviour that exists only for them.
 //!
 //! Those nodes know one *plan* that holds both the timeline and a queue of up to 4,096 tracks, and one id for a song and its packets.
 //! The leader publishes its state in that format too, with a window of the queue around the cursor, and the digest in every packet is the

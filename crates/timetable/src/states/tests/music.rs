@@ -357,7 +357,7 @@ fn shuffled_music_is_recorded_whoever_has_started_it_and_a_trial_keeps_its_recor
     site.run("1 13:00");
     assert_eq!(recorded(&site), Some(7));
 
-    // A node of release 16134ff4 writes a mark, and leaves the record of an earlier day.
+    // A node of release 0.1.2 writes a mark, and leaves the record of an earlier day.
     site.write(0, key, lanradio_wire::site::Value::Text("5 5".into()));
     site.run("1 14:00");
     assert_eq!(recorded(&site), latest(&site));

@@ -183,7 +183,7 @@ impl Music {
             _ => None,
         };
         let incomplete = table.rules.iter().filter(|rule| rule.music_kind.is_none());
-        // A rule of release 16134ff4 may be too long for a kind.
+        // A rule of release 0.1.2 may be too long for a kind.
         let rules = incomplete
             .filter_map(completed)
             .filter(|rule| rule.check().is_ok());
@@ -285,7 +285,7 @@ fn is_typo(error: &RequestError) -> bool {
     matches!(error.class(), ErrorClass::NotFound | ErrorClass::Invalid)
 }
 
-/// The names of the running nodes of release 16134ff4, which report no version. `None` if there are none.
+/// The names of the running nodes of release 0.1.2, which report no version. `None` if there are none.
 fn older_computers(site: &Site) -> Option<String> {
     let nodes = site.neighbours().map(|node| &node.presence);
     let older = nodes.filter(|node| node.version.is_empty() && !node.is_host);

@@ -51,7 +51,7 @@ fn is_response(packet: &[u8]) -> bool {
     packet[2] & 0x80 != 0
 }
 
-/// A node of the release b316df9: it announces without probing, and sends one packet a second at most.
+/// A node of release 0.1.1: it announces without probing, and sends one packet a second at most.
 struct Released {
     offer: Offer,
     owed: u8,

@@ -1,7 +1,7 @@
 //! What the name of a rule's music stands for.
 //!
 //! A name with a kind means the thing of that kind and name, or nothing. A name without one is tried as each kind in turn. Only then is
-//! the library searched, because release 16134ff4 has accepted rules with a part of a song's title.
+//! the library searched, because release 0.1.2 has accepted rules with a part of a song's title.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use lanradio_core::site::Saved;
 use lanradio_timetable::Rule;
 use lanradio_timetable::states::MusicKind;
 
-/// The kinds that a name without one is tried as, unless it is that of a saved playlist. Those that release 16134ff4 knows come first, so
+/// The kinds that a name without one is tried as, unless it is that of a saved playlist. Those that release 0.1.2 knows come first, so
 /// its rules keep their meaning. The song comes last, so an album is not taken for its title track.
 const GUESSES: [MusicKind; 8] = [
     MusicKind::Radio,
@@ -165,7 +165,7 @@ impl<'a> Meaning<'a> {
         })
     }
 
-    /// Whether a node of release 16134ff4, which ignores the kind, may play something else. It tries saved playlists, radios and folders,
+    /// Whether a node of release 0.1.2, which ignores the kind, may play something else. It tries saved playlists, radios and folders,
     /// and then prefers a song to an album or an artist of the same name.
     pub(super) fn is_misread_by_older_nodes(&self) -> bool {
         let lookup = self.lookup;
