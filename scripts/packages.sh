@@ -75,6 +75,8 @@ rm -rf "$work" "$dist" && mkdir -p "$dist"
 env -i "$(program_of amd64)" --generate "$work/share"
 gzip -9n "$work"/share/man/man1/*
 install -D -m 644 -t "$work/share/doc/lanradio" README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE-*
+# The source is not in the package, so the links to it become plain text.
+sed -i -E 's/\[([^]]*)\]\([^)]*\.rs\)/\1/g' "$work/share/doc/lanradio/README.md"
 # The manual, and the pictures and licences to which the README links.
 find docs assets/README.md assets/*.png web/*.LICENSE -type f -exec install -D -m 644 {} "$work/share/doc/lanradio/{}" \;
 install -m 644 -t "$work/share/doc/lanradio" packaging/copyright
