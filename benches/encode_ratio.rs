@@ -94,6 +94,7 @@ fn measure_loudness(path: &Path, name: &str, runs: usize) {
         values: (0..runs)
             .map(|_| 100.0 * (read(true) - read(false)) / cpu_ms(|| encode_file(path)))
             .collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(5.0)),
         method: "The time to read the file with levelling, less the time without, as a share of the whole encoding.".into(),
     }

@@ -31,6 +31,7 @@ pub(crate) fn scene() -> Vec<Figure> {
         what: "From the return of a sound server to sound".into(),
         unit: "ms",
         values: vec![slowest],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(1_000.0)),
         method: format!(
             "PulseAudio is killed and restarted 1.5 s later. The slowest of {RETURNS} returns, until its sink plays again."

@@ -31,23 +31,16 @@ pub(crate) fn scene() -> Vec<Figure> {
         pair.run_for(Duration::from_secs(1))
     });
     let mut figures = single_edits(&mut pairs);
-    let both = "Both nodes together.";
+
     figures.push(figure(
         "CPU time for a second of playing",
         "µs",
         idle,
         Some(SLOWER),
-        both,
     ));
     figures.push(Figure {
         goal: Some(Goal::AtMost(500.0)),
-        ..figure(
-            "Memory per song on a standby",
-            "B",
-            memory,
-            None,
-            "Resident size, with 55 bytes of title, artist and album.",
-        )
+        ..figure("Memory per song on a standby", "B", memory, None)
     });
     let load = measure(&mut pairs, 3, |pair| drop(pair.restart_standby()));
     let shuffle = measure(&mut pairs, 3, |pair| _ = pair.edit(Edit::Shuffle));
@@ -59,14 +52,7 @@ pub(crate) fn scene() -> Vec<Figure> {
     ];
     let linear = linear.map(|(what, micros)| {
         let millis = micros.map(|values| values.iter().map(|micros| micros / 1_000.0).collect());
-        let method = format!("The slowest of loading, shuffling and clearing, which was {what}.");
-        figure(
-            "CPU time of a change to the whole queue",
-            "ms",
-            millis,
-            None,
-            &method,
-        )
+        figure(&format!("CPU time of {what}"), "ms", millis, None)
     });
     figures.push(worst(linear, |figure| figure.median().unwrap()));
     figures
@@ -96,12 +82,9 @@ fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
         .into_iter()
         .zip(costs)
         .map(|((_, name), (times, bytes))| {
-            let which = format!("Of six kinds of edit, the one that grows most: {name}.");
-            let until = format!("{which} Both nodes together, until the standby has the edit.");
-            let counted = format!("{which} HTTP headers are not counted.");
             (
-                figure("CPU time of one edit", "µs", times, Some(SLOWER), &until),
-                figure("Traffic of one edit", "B", bytes, Some(LARGER), &counted),
+                figure(&format!("CPU time of {name}"), "µs", times, Some(SLOWER)),
+                figure(&format!("Traffic of {name}"), "B", bytes, Some(LARGER)),
             )
         })
         .unzip();
@@ -155,31 +138,28 @@ fn micros(work: impl FnOnce()) -> f64 {
 }
 
 /// The figure of the longest queue. Its bound is `factor` times the median of the shortest.
-fn figure(
-    what: &str,
-    unit: &'static str,
-    values: Values,
-    factor: Option<f64>,
-    method: &str,
-) -> Figure {
+fn figure(what: &str, unit: &'static str, values: Values, factor: Option<f64>) -> Figure {
     let [short, middle, long] = values.map(|values| Figure {
-        topic: Topic::Cost,
-        what: format!("{what}, with 100,000 songs"),
+        topic: Topic::Scale,
+        what: format!("{what}, with a queue of 100,000 songs"),
         unit,
         values,
+        compared_with: Vec::new(),
         goal: None,
         method: String::new(),
     });
     let [short, middle] = [short, middle].map(|figure| figure.median().unwrap());
-    let digits = usize::from(unit != "B");
-    let bound = factor.map_or(String::new(), |factor| {
-        format!(" The bound is {factor} times the figure for 1,000 songs.")
-    });
     Figure {
+        compared_with: vec![
+            ("1,000 songs".into(), short),
+            ("10,000 songs".into(), middle),
+        ],
         goal: factor.map(|factor| Goal::AtMost((factor * short).floor())),
         method: format!(
-            "A leader and a standby in one process, without sockets or codecs. {method} With 1,000 songs: {short:.digits$} {unit}; with \
-             10,000: {middle:.digits$} {unit}.{bound}"
+            "A leader and a standby in one process, without sockets or codecs. CPU time is that of both nodes, until the standby has the \
+             edit. Traffic leaves out HTTP headers. The table shows the one of six kinds of edit that grows most, and the slowest of loading, \
+             shuffling and clearing. Each song has 55 bytes of title, artist and album. The bounds on time and traffic are {SLOWER} and \
+             {LARGER} times the figure for 1,000 songs."
         ),
         ..long
     }

@@ -35,6 +35,7 @@ pub(crate) fn scene() -> Vec<Figure> {
         what: format!("{what} of a standby, apart from its copy of the music"),
         unit: "MiB",
         values: vec![kib as f64 / 1024.0 - copy_mib],
+        compared_with: Vec::new(),
         goal,
         method: format!(
             "`listen --output null` once it has copied an hour of music, less the copy itself ({copy_mib:.1} MiB)."

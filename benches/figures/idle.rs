@@ -25,11 +25,13 @@ pub(crate) fn scene() -> Vec<Figure> {
     sleep(SETTLING);
     let [usage] = Usage::over(SPAN, [&listener]);
     assert!(usage.wake_ups > 0.0, "the listener has ended");
-    let figure = |what: &str, unit, value, goal, method: &str| Figure {
+    let method = "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.";
+    let figure = |what: &str, unit, value, goal| Figure {
         topic: Topic::Cost,
         what: what.into(),
         unit,
         values: vec![value],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(goal)),
         method: method.into(),
     };
@@ -39,14 +41,12 @@ pub(crate) fn scene() -> Vec<Figure> {
             "%",
             usage.cpu,
             MAX_CPU_PERCENT,
-            "`listen` with a sound device, over 30 s from 15 s after its start. It writes an event file.",
         ),
         figure(
             "Wake-ups of a lone listener with nothing on air",
             "a second",
             usage.wake_ups,
             5.0,
-            "Voluntary context switches of all its threads, over the same 30 s.",
         ),
     ]
 }

@@ -109,25 +109,21 @@ fn compare(
     [scan, search, restart, memory]: [[Vec<f64>; 2]; 4],
 ) -> [Figure; 4] {
     let of_mpd = |values: &[Vec<f64>; 2]| percentile(&values[1], 50.0);
-    let figure =
-        |topic, what: &str, unit, values: &[Vec<f64>; 2], goal: f64, method: &str| Figure {
-            topic,
-            what: format!("{what}, {size} songs"),
-            unit,
-            values: values[0].clone(),
-            goal: Some(Goal::AtMost(goal)),
-            method: format!(
-                "{method} MPD on the same folder: {:.1} {unit}.",
-                of_mpd(values)
-            ),
-        };
-    let scanning = "From the start of a resident listener until all songs are listed. They are short, tagged MP3 files in the page cache.";
+    let figure = |what: &str, unit, values: &[Vec<f64>; 2], goal: f64, method: &str| Figure {
+        topic: Topic::Scale,
+        what: format!("{what}, {size} songs"),
+        unit,
+        values: values[0].clone(),
+        compared_with: vec![("MPD".into(), of_mpd(values))],
+        goal: Some(Goal::AtMost(goal)),
+        method: method.into(),
+    };
+    let scanning = "From the start of a resident listener until all songs are listed. They are short, tagged MP3 files in the page cache. MPD reads the same folder.";
     let searching = "The mean of eight searches over HTTP, one of them with a wrong letter, for the best 100 songs of each. MPD returns its first 100, unranked.";
     let restarting = "From the start of a resident with a stored index until all songs are listed.";
     let growing = "Anonymous resident memory after the first scan and the searches, less that with an empty folder.";
     [
         figure(
-            Topic::Latency,
             "First scan of a library",
             "ms",
             &scan,
@@ -135,7 +131,6 @@ fn compare(
             scanning,
         ),
         figure(
-            Topic::Latency,
             "Search in a library",
             "ms",
             &search,
@@ -143,7 +138,6 @@ fn compare(
             searching,
         ),
         figure(
-            Topic::Latency,
             "Restart until the library can be browsed",
             "ms",
             &restart,
@@ -151,7 +145,6 @@ fn compare(
             restarting,
         ),
         figure(
-            Topic::Cost,
             "Memory per song of a library",
             "bytes",
             &memory,
@@ -309,6 +302,7 @@ fn request_to_sound(lan: &Lan) -> Figure {
         what: "From \"play now\" to an uncached song of another computer".into(),
         unit: "ms",
         values: (0..TAPS).map(tap).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(1_200.0)),
         method: "From the HTTP request at a listener to the first block of a three-minute MP3 on its standard output, with the default \
                  buffer of 500 ms. The first request also starts the station."

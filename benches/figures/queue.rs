@@ -36,6 +36,7 @@ pub(crate) fn scene() -> Vec<Figure> {
         what: what.into(),
         unit,
         values: vec![value],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(bound)),
         method: method.into(),
     };

@@ -15,6 +15,9 @@ const RUNS: usize = 3;
 const SONG: Duration = Duration::from_secs(20);
 const SONGS: u32 = 2;
 const GOAL: f64 = 0.6;
+const METHOD: &str = "A loop of 40 s goes to two listeners as Opus at 128 kbit/s, while snapserver does the same. In the second lap, the loop \
+    is in memory. After `lanradio stop` and a restart, it is read from disk; that figure covers the start, one lap, and the copies for both \
+    listeners.";
 
 /// One run's results in per cent of one core, each as lanradio's and Snapcast's.
 struct Costs {
@@ -27,42 +30,44 @@ pub(crate) fn scene() -> Vec<Figure> {
         require(tool);
     }
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
-    let figure = |when: &str, pick: fn(&Costs) -> [f64; 2], goal, method: &str| {
-        let median = |at: usize| {
-            let values: Vec<f64> = runs.iter().map(|run| pick(run)[at]).collect();
-            percentile(&values, 50.0)
-        };
-        Figure {
+    let figures = |when: &str, pick: fn(&Costs) -> [f64; 2], goal| {
+        let [ours, theirs] = [0, 1].map(|at| Vec::from_iter(runs.iter().map(|run| pick(run)[at])));
+        let cpu = Figure {
             topic: Topic::Cost,
-            what: format!("CPU of a resident sender {when}, relative to Snapcast"),
+            what: format!("CPU of a resident sender {when}"),
+            unit: "%",
+            values: ours,
+            compared_with: vec![("Snapcast".into(), percentile(&theirs, 50.0))],
+            goal: None,
+            method: METHOD.into(),
+        };
+        let ratio = Figure {
+            what: format!("{}, relative to Snapcast", cpu.what),
             unit: "times",
             values: runs
                 .iter()
                 .map(pick)
                 .map(|[ours, theirs]| ours / theirs)
                 .collect(),
+            compared_with: Vec::new(),
             goal,
-            method: format!(
-                "{method} lanradio takes **{:.2} %**, and snapserver {:.2} % in the same time.",
-                median(0),
-                median(1)
-            ),
-        }
+            ..cpu.clone()
+        };
+        [cpu, ratio]
     };
-    vec![
-        figure(
+    [
+        figures(
             "in the second lap of a loop",
             |run| run.second_lap,
             Some(Goal::AtMost(GOAL)),
-            "A loop of 40 s as Opus at 128 kbit/s to two listeners. It is short enough to stay in memory.",
         ),
-        figure(
+        figures(
             "that reads its loop from disk",
             |run| run.after_restart,
             None,
-            "The same sender after `lanradio stop` and a restart: its start, one lap, and the copies for both listeners.",
         ),
     ]
+    .concat()
 }
 
 fn measure() -> Costs {

@@ -33,6 +33,8 @@ const BLOCK_BYTES: usize = 3_840;
 /// In one block, the high song crosses zero more often than this and the low song less often.
 const CROSSINGS: usize = 30;
 const LOUD: u16 = 300;
+const METHOD: &str = "From the HTTP request at a listener to the first block of the new sound on its standard output, for an encoded song. \
+    Both systems have a buffer of 500 ms, which is lanradio's default.";
 
 pub(crate) fn scene() -> Vec<Figure> {
     let lan = Lan::new(2);
@@ -45,18 +47,17 @@ pub(crate) fn scene() -> Vec<Figure> {
         fs::write(lan.path(name), wav(48_000, &parts.concat(), &[])).unwrap();
     }
     let delays = lanradio(&lan).into_iter().zip(mpd_with_snapcast(&lan));
-    let figures = delays.zip(STEPS).map(|((ours, theirs), (command, _))| Figure {
-        topic: Topic::Latency,
-        what: format!("From `{command}` to its sound"),
-        unit: "ms",
-        values: ours,
-        goal: Some(Goal::AtMost(MAX_DELAY_MS)),
-        method: format!(
-            "From the HTTP request at a listener to the first block of the new sound on its standard output, for an encoded song and \
-             the default buffer of 500 ms. MPD with Snapcast at that buffer: {:.0} ms.",
-            percentile(&theirs, 50.0)
-        ),
-    });
+    let figures = delays
+        .zip(STEPS)
+        .map(|((ours, theirs), (command, _))| Figure {
+            topic: Topic::Latency,
+            what: format!("From `{command}` to its sound"),
+            unit: "ms",
+            values: ours,
+            compared_with: vec![("MPD with Snapcast".into(), percentile(&theirs, 50.0))],
+            goal: Some(Goal::AtMost(MAX_DELAY_MS)),
+            method: METHOD.into(),
+        });
     figures.collect()
 }
 

@@ -22,6 +22,10 @@ const SPAN: Duration = Duration::from_secs(25);
 const MAX_CPU_RATIO: f64 = 1.0;
 const MAX_WAKE_UPS: f64 = 136.0;
 const MAX_ANONYMOUS_MIB: f64 = 4.6;
+const METHOD: &str = "Each program sends 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners, all at the same time. Snapcast is set \
+    to lanradio's encoder complexity; its own default of 10 costs more. Senders are measured over the whole song, and listeners over 25 s \
+    from 10 s into it. lanradio's listeners are standbys with a copy of the song. One plays through ALSA's PulseAudio plugin, and the other \
+    has `--output null`. [The floor](performance.md#the-floor) only encodes, sends and decodes.";
 
 /// A process's resource usage over an interval.
 #[derive(Clone, Copy)]
@@ -63,80 +67,72 @@ pub(crate) fn scene() -> Vec<Figure> {
     }
     let runs: Vec<Costs> = (0..RUNS).map(|_| measure()).collect();
     let pick = |values: fn(&Costs) -> [f64; 4]| runs.iter().map(values).collect::<Vec<_>>();
-    vec![
-        cpu_ratio(
-            "sender, including encoding",
-            &pick(|run| run.sender_cpu),
-            "The whole cost of sending 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners. Snapcast is set to lanradio's \
-             encoder complexity; its own default of 10 costs more.",
+    let cpu = [
+        ("a sender, including encoding", pick(|run| run.sender_cpu)),
+        (
+            "a listener on a sound device",
+            pick(|run| run.device.map(|usage| usage.cpu)),
         ),
-        cpu_ratio(
-            "listener on a sound device",
-            &pick(|run| run.device.map(|usage| usage.cpu)),
-            "A standby that plays through ALSA's PulseAudio plugin, over 25 s from 10 s into the song.",
+        (
+            "a listener without a sound device",
+            pick(|run| run.null.map(|usage| usage.cpu)),
         ),
-        cpu_ratio(
-            "listener without a sound device",
-            &pick(|run| run.null.map(|usage| usage.cpu)),
-            "A standby with `--output null`, over the same 25 s.",
-        ),
+    ];
+    let mut figures = Vec::from_iter(cpu.iter().flat_map(|(who, runs)| cpu_figures(who, runs)));
+    figures.extend([
         amount(
             "Wake-ups of a listener on a sound device",
             &pick(|run| run.device.map(|usage| usage.wake_ups)),
-            (Some(MAX_WAKE_UPS), "a second"),
-            "Voluntary context switches of all its threads, including those of ALSA and PulseAudio's library.",
+            "a second",
+            Some(MAX_WAKE_UPS),
         ),
         amount(
             "Anonymous memory of a listener on a sound device",
             &pick(|run| run.device.map(|usage| usage.anonymous_mib)),
-            (Some(MAX_ANONYMOUS_MIB), "MiB"),
-            "The same listener, with its copy of the song, at the end of those 25 s.",
+            "MiB",
+            Some(MAX_ANONYMOUS_MIB),
         ),
         amount(
-            "Resident size of a listener on a sound device",
+            "Memory of a listener on a sound device",
             &pick(|run| run.device.map(|usage| usage.resident_mib)),
-            (None, "MiB"),
-            "Most of it is code, which the kernel shares between processes and can drop.",
+            "MiB",
+            None,
         ),
-    ]
+    ]);
+    figures
 }
 
-/// lanradio's CPU time as a multiple of Snapcast's.
-fn cpu_ratio(who: &str, runs: &[[f64; 4]], method: &str) -> Figure {
-    let [ours, theirs, floor, takeover] = medians(runs);
-    let above_floor = median(runs.iter().map(|[ours, _, floor, _]| ours / floor));
-    Figure {
+/// lanradio's CPU time, and the same as a multiple of Snapcast's. Only the ratio has a bound, because it depends less on the machine.
+fn cpu_figures(who: &str, runs: &[[f64; 4]]) -> [Figure; 2] {
+    let ratio = Figure {
         topic: Topic::Cost,
-        what: format!("CPU of the {who}, relative to Snapcast"),
+        what: format!("CPU of {who}, relative to Snapcast"),
         unit: "times",
         values: runs
             .iter()
             .map(|[ours, theirs, ..]| ours / theirs)
             .collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(MAX_CPU_RATIO)),
-        method: format!(
-            "{method} lanradio takes **{ours:.2} %**, Snapcast {theirs:.2} % and the floor {floor:.2} %, so lanradio is at \
-             **{above_floor:.2} times** the floor. With the datagrams and wake-ups of takeover, the floor takes {takeover:.2} %."
-        ),
-    }
+        method: METHOD.into(),
+    };
+    [amount(&format!("CPU of {who}"), runs, "%", None), ratio]
 }
 
-fn amount(
-    what: &str,
-    runs: &[[f64; 4]],
-    (goal, unit): (Option<f64>, &'static str),
-    method: &str,
-) -> Figure {
+fn amount(what: &str, runs: &[[f64; 4]], unit: &'static str, bound: Option<f64>) -> Figure {
     let [_, theirs, floor, takeover] = medians(runs);
     Figure {
         topic: Topic::Cost,
         what: what.into(),
         unit,
         values: runs.iter().map(|[ours, ..]| *ours).collect(),
-        goal: goal.map(Goal::AtMost),
-        method: format!(
-            "{method} Snapcast: {theirs:.1} {unit}. The floor: {floor:.1} {unit}, or {takeover:.1} with takeover."
-        ),
+        compared_with: vec![
+            ("Snapcast".into(), theirs),
+            ("floor".into(), floor),
+            ("floor with takeover".into(), takeover),
+        ],
+        goal: bound.map(Goal::AtMost),
+        method: METHOD.into(),
     }
 }
 

@@ -16,6 +16,9 @@ const RULES: i64 = 2_000;
 /// By then the nodes have stopped their first search for stations, and stored the rules.
 const SETTLING: Duration = Duration::from_secs(15);
 const SPAN: Duration = Duration::from_secs(60);
+const METHOD: &str = "A lone resident with a sound device, over 60 s in which nothing is on air or due. The rules are 1,800 bells, 100 volumes \
+    and 100 spans of music on four stations. A resident without rules runs on another network at the same time. The rules may add one \
+    wake-up in five seconds.";
 
 pub(crate) fn scene() -> Vec<Figure> {
     // On one network, the two would share their timetable.
@@ -38,46 +41,22 @@ pub(crate) fn scene() -> Vec<Figure> {
     assert_eq!(listed["rules"].as_array().unwrap().len() as i64, RULES);
     assert_eq!(listed["clock"]["trusted"], true);
 
-    let figure = |what: &str, unit, value, most: Option<f64>, method: &str| Figure {
+    let figure = |what: &str, unit, pick: fn(Usage) -> f64, bound| Figure {
         topic: Topic::Cost,
-        what: what.into(),
+        what: format!("{what} of an idle listener with 2,000 rules"),
         unit,
-        values: vec![value],
-        goal: most.map(Goal::AtMost),
-        method: method.into(),
+        values: vec![pick(with)],
+        compared_with: vec![("without rules".into(), pick(without))],
+        goal: Some(Goal::AtMost(bound)),
+        method: METHOD.into(),
     };
-    let method = "A lone resident with a sound device, over 60 s in which nothing is on air or due. The rules are 1,800 bells, 100 volumes \
-                  and 100 spans of music on four stations. The bound is the goal for any idle listener.";
-    let beside = "The same on another network, during the same 60 s.";
-    let switches = "Voluntary context switches of all its threads. The bound is one more in five seconds than without rules.";
     vec![
+        figure("CPU", "%", |usage| usage.cpu, MAX_CPU_PERCENT),
         figure(
-            "CPU of an idle listener with 2,000 rules",
-            "%",
-            with.cpu,
-            Some(MAX_CPU_PERCENT),
-            method,
-        ),
-        figure(
-            "CPU of an idle listener without rules",
-            "%",
-            without.cpu,
-            None,
-            beside,
-        ),
-        figure(
-            "Wake-ups of an idle listener with 2,000 rules",
+            "Wake-ups",
             "a second",
-            with.wake_ups,
-            Some(without.wake_ups + 0.2),
-            switches,
-        ),
-        figure(
-            "Wake-ups of an idle listener without rules",
-            "a second",
-            without.wake_ups,
-            None,
-            beside,
+            |usage| usage.wake_ups,
+            without.wake_ups + 0.2,
         ),
     ]
 }

@@ -35,10 +35,11 @@ pub(crate) fn scene() -> Vec<Figure> {
         what: format!("CPU of the leader with {rooms} unicast rooms"),
         unit: "%",
         values: vec![costs.leader],
+        compared_with: vec![("Snapcast".into(), costs.snapserver)],
         goal: Some(Goal::AtMost(costs.snapserver)),
         method: format!(
-            "The whole cost of `send --unicast` for a {} s song, including encoding, to rooms with `--no-standby`. The bound is \
-             snapserver's CPU with {rooms} clients, at the same time and on the same hosts. Both servers run at nice -10.",
+            "The whole cost of `send --unicast` for a {} s song, including encoding, to rooms with `--no-standby`. snapserver has \
+             as many clients, at the same time and on the same hosts. Both servers run at nice -10.",
             SONG.as_secs()
         ),
     };
@@ -50,6 +51,7 @@ pub(crate) fn scene() -> Vec<Figure> {
             what: format!("Growth of the leader's CPU from {FEW} to {MANY} unicast rooms"),
             unit: "times",
             values: vec![many.delivery / few.delivery],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost((MANY / FEW) as f64)),
             method: format!(
                 "The same runs, over {} s after encoding has ended: {:.2} % and {:.2} %. The bound is linear growth.",

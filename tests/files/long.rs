@@ -97,6 +97,7 @@ mod figures {
             what: "From starting `send` with a one-hour file to its first packet".into(),
             unit: "ms",
             values: slowest.unwrap(),
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(500.0)),
             method: "Seven starts on the loopback interface with the slowest of MP3 (with and without a header), M4A, Opus and Matroska. 250 ms of it are spent looking for a running station.".into(),
         }

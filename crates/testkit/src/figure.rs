@@ -21,6 +21,8 @@ pub enum Topic {
     Latency,
     /// CPU, memory and bandwidth.
     Cost,
+    /// Times and sizes with many songs.
+    Scale,
 }
 
 /// A bound on a figure's median.
@@ -43,9 +45,11 @@ pub struct Figure {
     pub unit: &'static str,
     /// One value for each run.
     pub values: Vec<f64>,
+    /// What other programs, or other conditions, gave in the same run and unit. A competing program comes first.
+    pub compared_with: Vec<(String, f64)>,
     /// `None` for a figure that is only there for comparison.
     pub goal: Option<Goal>,
-    /// How it was measured.
+    /// How it was measured. Figures from one experiment have the same text, which the page shows once.
     pub method: String,
 }
 
@@ -123,6 +127,7 @@ mod tests {
             what: "Delay".into(),
             unit: "ms",
             values: values.into(),
+            compared_with: Vec::new(),
             goal,
             method: "Invented".into(),
         }

@@ -67,6 +67,7 @@ fn offset_between_addressed_rooms() {
             what: format!("Largest offset between rooms in an addressed announcement, {what}"),
             unit: "µs",
             values: vec![offsets.iter().map(spread).fold(0.0, f64::max)],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(most_us)),
             method: format!(
                 "Four listeners with their own networks and clocks play on one PulseAudio null sink: two on one station, one on \

@@ -18,6 +18,8 @@ const MEDIAN_US: f64 = 200.0;
 const LATE_US: f64 = 1_000.0;
 /// The limit on how far a leader's timeline may be from the first leader's.
 const DRIFT_US: f64 = 500.0;
+const METHOD: &str = "Four listeners with their own networks and clocks play on one PulseAudio null sink, and every pair is compared four \
+    times a second: for 30 s from 20 s after their start, and then while the leader is killed ten times, 4 s apart.";
 
 #[test]
 #[ignore = "measured by make figures"]
@@ -41,13 +43,7 @@ fn offset_between_rooms() {
     let run = Run::of(&scene.end());
 
     let (mut figures, mut faults) = (Vec::new(), Vec::new());
-    for (phase, what_happens) in [
-        (&calm, "for 30 s, from 20 s after their start"),
-        (
-            &takeovers,
-            "while the leader is killed ten times, 4 s apart",
-        ),
-    ] {
+    for phase in [&calm, &takeovers] {
         let pairs = run.pairs(phase);
         let worst = |percent| {
             let of_pairs = pairs
@@ -56,20 +52,19 @@ fn offset_between_rooms() {
             of_pairs.fold(0.0, f64::max)
         };
         let (median_us, most_us) = (worst(50.0), worst(100.0));
-        figures.push(Figure {
+        let figure = |what: &str, value, bound| Figure {
             topic: Topic::Sync,
-            what: format!("Largest offset between two rooms, {}", phase.name),
+            what: format!("{what}, {}", phase.name),
             unit: "µs",
-            values: vec![most_us],
-            goal: Some(Goal::AtMost(APART_US)),
-            method: format!(
-                "Four listeners with their own networks and clocks play on one PulseAudio null sink, and every pair is compared four \
-                 times a second {what_happens}. The median of the worst pair was {median_us:.0} µs (at most {MEDIAN_US} are allowed)."
-            ),
-        });
-        if median_us > MEDIAN_US {
-            faults.push(format!("{}: a median of {median_us:.0} µs", phase.name));
-        }
+            values: vec![value],
+            compared_with: Vec::new(),
+            goal: Some(Goal::AtMost(bound)),
+            method: METHOD.into(),
+        };
+        figures.extend([
+            figure("Largest offset between two rooms", most_us, APART_US),
+            figure("Median offset of the worst pair", median_us, MEDIAN_US),
+        ]);
         faults.extend(flaws(&run, phase));
     }
     let drifted = run.drifts_us.iter().filter(|us| us.abs() > DRIFT_US);

@@ -21,8 +21,9 @@ fn packets_leave_on_a_grid_of_20_ms() {
         what: "Deviation of packets from the 20 ms grid, 99th percentile".into(),
         unit: "ms",
         values: vec![percentile(&off_ms, 99.0)],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(5.0)),
-        method: "Kernel time stamps of one minute of music, at the switch of a virtual network"
+        method: "Kernel time stamps of one minute of music, at the switch of a virtual network."
             .into(),
     }
     .record();
@@ -56,9 +57,10 @@ fn send_starts_within_half_a_second() {
         what: "From starting `send` to its first packet".into(),
         unit: "ms",
         values: (0..5).map(|_| timing::time_to_first_packet_ms()).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(500.0)),
         method:
-            "A WAV file on a virtual network; includes 250 ms of listening for an existing station"
+            "A WAV file on a virtual network. The time includes 250 ms of listening for an existing station."
                 .into(),
     }
     .record();
@@ -119,9 +121,10 @@ fn network_faults_are_noticed_within_two_seconds() {
         what: "Longest time until a node reacts to a network fault, or to the return of its link".into(),
         unit: "ms",
         values: vec![percentile(&reactions_ms, 100.0)],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(2_000.0)),
         method: format!(
-            "The slowest of {} reactions to blocked multicast, a switch that forgets a group, a pulled cable or adapter, and a new address",
+            "The slowest of {} reactions to blocked multicast, a switch that forgets a group, a pulled cable or adapter, and a new address.",
             reactions_ms.len()
         ),
     }

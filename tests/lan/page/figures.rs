@@ -22,6 +22,7 @@ fn first_load() {
             what: format!("First load of the web page, with {},000 songs", songs / 1_000),
             unit: "kB",
             values: vec![first_load_bytes(songs) as f64 / 1e3],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(150.0)),
             method: "All bytes that a node sends to a new Chromium profile, with HTTP headers and events, until the page has shown the \
                      queue and then the album grid. The songs have tags but no covers, and 100 of them are in the paused queue."

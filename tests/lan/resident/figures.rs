@@ -36,6 +36,7 @@ fn time_to_resume() {
         what: "Time to resume after a power cut".into(),
         unit: "s",
         values: (0..10).map(resume).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(5.0)),
         method: "Three resident listeners are killed and started again, without their sender. From the start of the first process until \
                  all have played 0.2 s of music, with the default buffer."
@@ -68,15 +69,17 @@ fn bytes_written_per_day() {
     sleep(Duration::from_secs(span_s));
     let after = counters();
     assert!(room.stderr().matches("now playing").count() >= 3 && after[0] > before[0]);
-    let figure = |at: usize, what: &str, goal, counter: &str| Figure {
+    let figure = |at: usize, what: &str, goal| Figure {
         topic: Topic::Cost,
         what: what.into(),
         unit: "MB",
         values: vec![(after[at] - before[at]) as f64 / 1e6 * DAY_S / span_s as f64],
+        compared_with: Vec::new(),
         goal,
         method: format!(
-            "A resident listener plays a loop of three-minute songs that it has stored, on ext4 with blocks of 4 KiB. {counter}, over \
-             {span_s} s and scaled to 24 hours."
+            "A resident listener plays a loop of three-minute songs that it has stored, on ext4 with blocks of 4 KiB. The first figure \
+             counts the whole pages that the kernel charges to the process, and the second the sectors that the block device receives. Both \
+             are measured over {span_s} s and scaled to 24 hours."
         ),
     };
     record_all([
@@ -84,13 +87,11 @@ fn bytes_written_per_day() {
             0,
             "Written to disk in a day of music",
             Some(Goal::AtMost(20.0)),
-            "The whole pages that the kernel charges to the process",
         ),
         figure(
             1,
             "Written to disk in a day of music, with the file system's journal",
             None,
-            "The sectors that the block device receives",
         ),
     ]);
 }

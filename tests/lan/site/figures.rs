@@ -41,11 +41,14 @@ fn time_to_move_a_room() {
         of_leader.push(timed(leader, "jazz"));
         of_follower.push(timed(leader, "main"));
     }
-    let figure = |what: &str, values, method: &str| Figure {
+    let method = "Three resident rooms and two stations at the default buffer. From the start of the command on another computer to the \
+                  room's `tuned_in` event. A room that leads its station hands it over first.";
+    let figure = |what: &str, values| Figure {
         topic: Topic::Latency,
         what: what.into(),
         unit: "ms",
         values,
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(1_000.0)),
         method: method.into(),
     };
@@ -53,14 +56,8 @@ fn time_to_move_a_room() {
         figure(
             "From `lanradio tune` to the new station's sound",
             of_follower,
-            "Three resident rooms and two stations at the default buffer. From the start of the command on another computer to the \
-             room's `tuned_in` event.",
         ),
-        figure(
-            "The same for a room that leads its station",
-            of_leader,
-            "The room hands its station over first.",
-        ),
+        figure("The same for a room that leads its station", of_leader),
     ]);
 }
 
@@ -72,6 +69,7 @@ fn idle_traffic() {
         what: format!("Traffic of {count} idle rooms, in total"),
         unit: "kB/s",
         values: vec![idle_bytes_per_second(count) / 1e3],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(2.0)),
         method: format!(
             "Resident rooms with a passphrase, each on its own computer, with nothing on air. All bytes that their interfaces send in \

@@ -31,6 +31,7 @@ fn clicks_and_dropouts() {
         what: "Clicks and dropouts in undisturbed playback".into(),
         unit: "",
         values: vec![faults.len() as f64],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(0.0)),
         method: "A PulseAudio null sink is recorded for 42 s while it plays a station with `--buffer auto`, another program's RTP stream, \
                  and `send --listen`. Counted are underruns, concealed frames, and places where the recording differs from the decoded \
@@ -98,6 +99,7 @@ fn pause_to_silence() {
         what: "Pause: from the station's last sample to silence on a sound device".into(),
         unit: "ms",
         values: apart_ms,
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(20.0)),
         method: "A tone is paused 21 times at uneven intervals. Each stretch of sound on a PulseAudio null sink is compared in length \
                  with the same stretch in the file that another listener writes."
@@ -138,6 +140,7 @@ fn microphone_to_loudspeaker(input: &str, buffer_ms: usize) {
         what: format!("Microphone to loudspeaker with `--buffer {buffer_ms}ms`"),
         unit: "ms",
         values: comparable(measured.delays_ms),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(buffer_ms as f64 + 60.0)),
         method: "Noise is played into `send --input`, and recorded together with two listeners on one PulseAudio null sink. The delay \
                  is found by correlation twice a second for 10 s, from 20 s after the start."
@@ -163,6 +166,7 @@ fn browser_beside_listen() {
         what: "Offset between a browser (\"Listen here\") and `listen`".into(),
         unit: "ms",
         values: comparable(apart_ms),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(10.0)),
         method: "Headless Chromium and `listen` play noise on two channels of one PulseAudio null sink. The offset is found by \
                  correlation twice a second for 25 s."

@@ -75,6 +75,7 @@ fn an_hour(ppm: f64) {
         what: format!("Change of the delay in an hour of live sound at {ppm:+} ppm"),
         unit: "µs",
         values: vec![growth_us.abs()],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(2_000.0)),
         method: "A pipe whose clock is off delivers a click every second. The median delay of the last minute is compared with that of \
                  the second minute."

@@ -58,6 +58,7 @@ fn one_core_of_a_pi_zero_2_encodes_faster_than_it_plays_and_listens_with_a_tenth
                 what: format!("Instructions for a second of music on {system}, to {what}"),
                 unit: "million",
                 values: vec![value],
+                compared_with: Vec::new(),
                 goal: (system != "amd64").then_some(Goal::AtMost(most)),
                 method: "qemu-user counts the instructions of the packaged program, without those of the kernel.".into(),
             });

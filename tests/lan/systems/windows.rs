@@ -70,6 +70,7 @@ fn frames_leave_on_time_and_ctrl_c_hands_over() {
             what: "Delay of outgoing frames on Windows, 99th percentile".into(),
             unit: "µs",
             values: vec![p99_us],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(5_000.0)),
             method: "The Windows build sends for 35 s under wine. Packet stamps at the switch are compared with a 20 ms grid.".into(),
         }
@@ -163,6 +164,7 @@ fn plays_a_minute_without_a_gap_in_step_with_linux() {
         what: "Largest offset between a Windows and a Linux listener".into(),
         unit: "µs",
         values: vec![percentile(&apart_us, 100.0)],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(5_000.0)),
         method: "WASAPI under wine and ALSA play into one PulseAudio null sink with blocks of 5 ms. A minute of its recording, which \
                  must have no gap, is compared with the song."

@@ -31,34 +31,38 @@ fn takeover_at_the_default_buffer() {
     let silence_ms: Vec<_> = kills.iter().map(|kill| kill.silence_ms).collect();
     let worst_ms = percentile(&silence_ms, 100.0);
     let damaged: usize = kills.iter().map(|kill| kill.damaged).sum();
+    let method = format!(
+        "The sender of a station with two standbys and two other listeners is killed at a random instant, {KILLS} times. A packet capture \
+         gives the time from the kill to the first audio packet of another node. The recordings of all four listeners are compared with the \
+         song, sample by sample."
+    );
     record_all([
         Figure {
             topic: Topic::Takeover,
             what: "Silence on the wire after `kill -9` of the leader".into(),
             unit: "ms",
             values: silence_ms,
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(40.0)),
-            method: format!(
-                "The sender of a station with two standbys and two other listeners is killed at a random instant, {KILLS} times. \
-                 A packet capture gives the time from the kill to the first audio packet of another node."
-            ),
+            method: method.clone(),
         },
         Figure {
             topic: Topic::Takeover,
             what: "Longest silence on the wire after `kill -9` of the leader".into(),
             unit: "ms",
             values: vec![worst_ms],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(60.0)),
-            method: format!("The worst of the same {KILLS} kills."),
+            method: method.clone(),
         },
         Figure {
             topic: Topic::Takeover,
             what: format!("Frames that listeners lost in {KILLS} takeovers, default buffer"),
             unit: "",
             values: vec![damaged as f64],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(0.0)),
-            method: "After each of those kills, the recordings of all four listeners are compared with the song, sample by sample."
-                .into(),
+            method,
         },
     ]);
     let election_ms: Vec<_> = kills.iter().map(|kill| kill.election_ms).collect();
@@ -78,6 +82,7 @@ fn takeover_at_a_buffer_of_100_ms() {
         what: format!("Takeovers, of {KILLS}, in which any listener lost a frame, 100 ms buffer"),
         unit: "",
         values: vec![heard as f64],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(3.0)),
         method: "The sender runs with `--buffer 100ms` and is killed at a random instant. A takeover counts if the recording of any \
                  of the four listeners differs from the song anywhere."

@@ -82,13 +82,14 @@ fn start_of_a_bell() {
     let (calm, crashed) = late_us.split_at(BELLS);
     let method = "Four listeners with their own networks and clocks play on one PulseAudio null sink: two on one station, one on another, \
                   and one with nothing on air. They trust no clock of their own, and get the time from the senders. Each bell is found in \
-                  the sink's recording.";
-    let after_crash = "As above. The leaders of both stations, which also supply the time, are killed a second before each bell.";
-    record_all(figures(calm, "", method).into_iter().chain(figures(
-        crashed,
-        ", after a crash",
-        after_crash,
-    )));
+                  the sink's recording. In a crash, the leaders of both stations, which also supply the time, are killed a second before the bell.";
+    record_all(
+        [
+            figures(calm, "", method),
+            figures(crashed, ", after a crash", method),
+        ]
+        .concat(),
+    );
 }
 
 /// The senders of a station: one to lead it before each crash, and one to remain.
@@ -153,8 +154,9 @@ fn figures(late_us: &[[f64; PLAYERS]], when: &str, method: &str) -> [Figure; 3] 
         what: format!("Largest offset between rooms in a bell, {what}{when}"),
         unit: "µs",
         values: late_us.iter().map(|bell| spread(&bell[..rooms])).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(most_us)),
-        method: "The same bells.".into(),
+        method: method.into(),
     };
     let furthest_ms =
         |bell: &[f64; PLAYERS]| bell.iter().fold(0.0, |most, us| (us.abs() / 1e3).max(most));
@@ -163,6 +165,7 @@ fn figures(late_us: &[[f64; PLAYERS]], when: &str, method: &str) -> [Figure; 3] 
         what: format!("Distance of a bell's start from its time, in the worst room{when}"),
         unit: "ms",
         values: late_us.iter().map(furthest_ms).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(100.0)),
         method: method.into(),
     };

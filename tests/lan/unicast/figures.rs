@@ -26,27 +26,29 @@ fn kills_with_none_one_or_all_rooms_without_multicast() {
     let (gaps, disputed): (Vec<_>, Vec<_>) = [0, 1, ROOMS].map(kill_leaders).into_iter().unzip();
     let total = |counts: &[usize]| vec![counts.iter().sum::<usize>() as f64];
     let kills = gaps.len() * KILLS;
+    let method = format!(
+        "Five standbys join a station at the default buffer. The sender is killed at a random instant, {KILLS} times each while a firewall \
+         drops all multicast in no room, one room and every room. Every recording is compared with the song after its first 500 ms, sample \
+         by sample. A takeover fails if no room takes over, if a room continues alone, or if the rooms last report different leaders."
+    );
     record_all([
         Figure {
             topic: Topic::Takeover,
             what: format!("Frames lost in {kills} takeovers, with and without multicast"),
             unit: "",
             values: total(&gaps),
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(0.0)),
-            method: format!(
-                "Five standbys join a station at the default buffer. The sender is killed at a random instant, {KILLS} times each while \
-                 a firewall drops all multicast in no room, one room and every room. Every recording is compared with the song after its \
-                 first 500 ms, sample by sample."
-            ),
+            method: method.clone(),
         },
         Figure {
             topic: Topic::Takeover,
             what: format!("Takeovers, of those {kills}, that did not end with one leader"),
             unit: "",
             values: total(&disputed),
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(0.0)),
-            method: "One counts if no room took over, if a room continued alone, or if the rooms last reported different leaders."
-                .into(),
+            method,
         },
     ]);
 }
@@ -119,6 +121,7 @@ fn live_sound_at_40_and_100_percent_multicast_loss() {
         what: "Frames of live sound lost at 40 % and 100 % multicast loss".into(),
         unit: "",
         values: vec![after.iter().sum::<u64>() as f64],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(0.0)),
         method: format!(
             "At each rate, five rooms whose firewalls drop that share of multicast join `send --live` at the default buffer. The frames \
@@ -148,6 +151,7 @@ fn multicast_stops_and_returns() {
         what: "Frames lost by five rooms when multicast stops in mid-song and returns".into(),
         unit: "",
         values: vec![station.gaps(&decode(&song)).iter().sum::<usize>() as f64],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(0.0)),
         method: "Five rooms with `--no-standby` lose all multicast for 4 s, and play on until after each has returned to multicast. Every \
                  recording is compared with the song after its first 500 ms, sample by sample."
@@ -189,6 +193,7 @@ fn from_starting_listen_to_sound_without_multicast() {
         what: "Time from starting `listen` to sound, with no multicast anywhere".into(),
         unit: "ms",
         values: (1..=STARTS).map(start).collect(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(1_000.0)),
         method: format!(
             "Every firewall drops all multicast, also the sender's. `listen` starts in mid-song on {STARTS} new hosts, without `--peer` \
@@ -219,6 +224,7 @@ fn multicast_in_bursts() {
         what: "Times that the stream is multicast when it reaches standbys in bursts (DTIM 3)".into(),
         unit: "",
         values: vec![capture::media(&at_switch.stop()).len() as f64 / frames as f64],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(1.1)),
         method: format!(
             "A relay holds multicast for three standbys back and delivers it every {} ms; unicast passes at once. The multicast audio \

@@ -47,6 +47,7 @@ fn fifty_listeners_without_a_copy_at_10_percent_loss() {
         what: format!("Frames lost by {LISTENERS} listeners without a copy at 10 % packet loss"),
         unit: "%",
         values: vec![100.0 * concealed / (concealed + received)],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(0.1)),
         method: format!(
             "{LISTENERS} listeners with `--no-standby` each drop a random 10 % of incoming UDP, multicast and unicast alike. The figure \

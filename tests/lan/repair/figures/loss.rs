@@ -46,26 +46,27 @@ fn gaps_and_false_takeovers_under_loss() {
     scenes.iter().for_each(Scene::end);
 
     let [tenth, fifth, bursts] = [0, 1, 2].map(|n| outcome(&scenes[n], &lossy[n].0, lossy[n].1));
-    let gaps = |when: &str, outcome: &Outcome, goal: f64, drops: &str| Figure {
+    let method = "Three listeners with `--no-standby` play for 70 s at the default buffer. The firewall of each drops incoming UDP, repairs \
+                  included: at random, or in bursts of 100 ms every 2 s. The figure is the share of frames that were not repaired in time.";
+    let gaps = |when: &str, outcome: &Outcome, goal: f64| Figure {
         topic: Topic::Loss,
         what: format!("Frames lost by a listener without a copy {when}"),
         unit: "%",
         values: vec![outcome.concealed_percent],
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(goal)),
-        method: format!(
-            "Three listeners with `--no-standby` play for 70 s at the default buffer, while the firewall of each drops {drops}. \
-             The figure is the share of frames that were not repaired in time."
-        ),
+        method: method.into(),
     };
     record_all([
-        gaps("at 10 % packet loss", &tenth, 0.0, "a random 10 % of incoming UDP, repairs included"),
-        gaps("at 20 % packet loss", &fifth, 0.01, "a random 20 % of incoming UDP, repairs included"),
-        gaps("under bursts of loss", &bursts, 0.0, "all incoming UDP for 100 ms every 2 s"),
+        gaps("at 10 % packet loss", &tenth, 0.0),
+        gaps("at 20 % packet loss", &fifth, 0.01),
+        gaps("under bursts of loss", &bursts, 0.0),
         Figure {
             topic: Topic::Takeover,
             what: "False takeovers in 70 s of 10 % packet loss".into(),
             unit: "",
             values: vec![(claims(&with_standbys) - claims_before) as f64],
+            compared_with: Vec::new(),
             goal: Some(Goal::AtMost(0.0)),
             method: "The sender, two standbys and two other listeners each drop a random 10 % of incoming UDP, and no node fails. \
                      Every takeover counts."

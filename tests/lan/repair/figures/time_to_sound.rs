@@ -62,6 +62,7 @@ fn from_starting_listen_to_sound() {
         what: "Time from starting `listen` to sound".into(),
         unit: "ms",
         values: took_ms.clone(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(80.0)),
         method: format!(
             "`listen` is started {STARTS} times in the middle of a song, and writes to a file. The time runs from the start of the \
@@ -110,6 +111,7 @@ fn from_the_end_of_an_outage_to_sound() {
         what: "Time from the end of a 3 s outage to sound".into(),
         unit: "ms",
         values: rounds.concat(),
+        compared_with: Vec::new(),
         goal: Some(Goal::AtMost(GOAL_MS)),
         method: "A listener's cable is pulled, its interface taken down, its switch port removed, or its process stopped or suspended, \
                  three times each. The time runs until it plays exactly and in step with another listener again."
