@@ -102,7 +102,7 @@ fn a_song_becomes_packets_and_packets_become_sound() {
     assert_eq!(later.since(earlier), Duration::from_millis(20));
 }
 
-// The first release's names must still compile.
+// The names of 0.1.0 must still compile.
 const _: fn(Ask) -> Message = Message::Ask;
 const _: fn(Reply) -> Message = Message::Reply;
 const _: fn() -> Standing = Standing::default;

@@ -5,7 +5,7 @@
 //! second, each encoded alone. These pieces are planned, copied and stored like other frames, under a track id of their own and with frame
 //! numbers that no track reaches. Which tracks have them is only a hint for the nodes that copy.
 //!
-//! Nodes of the first release do not copy the pieces. If such a node leads before it has received them, it skips them, because their id is
+//! Nodes of release 0.1.0 do not copy the pieces. If such a node leads before it has received them, it skips them, because their id is
 //! not in the playlist. Under the id of a listed track, it would wait for them for ever.
 
 use crate::TrackId;

@@ -202,7 +202,7 @@ pub struct Hello {
     /// Its name.
     pub name: String,
     /// Without a `station`, the node will found one if nobody answers; among founders that hear each other, the lowest id goes first.
-    /// With a `station`, this is a released leader's call for hellos, both to the group and by unicast. Current nodes ignore that call.
+    /// With a `station`, this is a legacy leader's call for hellos, both to the group and by unicast. Current nodes ignore that call.
     pub founding: bool,
     /// The station that it follows.
     pub station: Option<StationId>,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
 
-// The first release exported these types under other names, which remain part of the API.
+// Release 0.1.0 exported these types under other names, which remain part of the API.
 pub use {TakeoverReadiness as Standing, VoteRequest as Ask, VoteResponse as Reply};
 
 /// A leader counts as silent after 2.5 frames.

@@ -187,7 +187,7 @@ impl NodeId {
         NodeId(random & !0xff_ffff | NodeId::MARK)
     }
 
-    /// Whether the node understands subscriptions. The ids of released nodes are random throughout, and no message has room for a version.
+    /// Whether the node understands subscriptions. The ids of legacy nodes are random throughout, and no message has room for a version.
     pub const fn is_current(self) -> bool {
         self.0 & 0xff_ffff == NodeId::MARK
     }

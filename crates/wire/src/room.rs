@@ -67,7 +67,7 @@ pub struct Loudness {
 /// A room's weight in the balance between rooms: its volume in per cent when the balance was last set.
 ///
 /// When all rooms are changed together, the weight travels in the number of each [`SetVolume`], and the room repeats that number in
-/// every [`Loudness`] until it is changed on its own. Released nodes treat the number as opaque, whereas they would warn about a new
+/// every [`Loudness`] until it is changed on its own. Legacy nodes treat the number as opaque, whereas they would warn about a new
 /// message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Weight(pub u16);

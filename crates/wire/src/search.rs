@@ -1,6 +1,6 @@
 //! Datagrams that find a station where multicast does not work.
 //!
-//! They travel by broadcast and unicast, and never reach a socket of a released node. They carry no seal, because all they can do is
+//! They travel by broadcast and unicast, and never reach a socket of a legacy node. They carry no seal, because all they can do is
 //! make a node try an address. `docs/spec/discovery-protocol.md` specifies them.
 
 use std::net::{IpAddr, SocketAddr};

@@ -1,6 +1,6 @@
 //! Messages for unicast delivery: subscriptions, and what a subscriber receives.
 //!
-//! They go only to [current](NodeId::is_current) nodes, because released nodes warn about messages that they do not know.
+//! They go only to [current](NodeId::is_current) nodes, because legacy nodes warn about messages that they do not know.
 
 use std::net::SocketAddr;
 

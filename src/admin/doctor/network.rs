@@ -198,7 +198,7 @@ struct Other<'a> {
 }
 
 impl Other<'_> {
-    /// Tests the node's TCP port. Returns true if the node runs the first release, which neither serves `/nonce` nor answers pings.
+    /// Tests the node's TCP port. Returns true if the node runs release 0.1.0, which neither serves `/nonce` nor answers pings.
     fn check_tcp(&self, findings: &mut Findings) -> bool {
         let who = &self.who;
         let port = self.node.http_port;

@@ -43,7 +43,7 @@ pub struct Queue {
     pub unavailable: Unavailable,
     /// Whether there is a `clear`, `remove` or replacement to undo.
     pub can_undo: bool,
-    /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; released leaders always list every song and omit it.
+    /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; legacy leaders always list every song and omit it.
     #[serde(flatten)]
     #[cfg_attr(test, schemars(with = "Extent"))]
     pub extent: Option<Extent>,

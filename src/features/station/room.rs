@@ -158,7 +158,7 @@ pub(crate) fn released_rooms(node: &Node) -> Vec<ReleasedRoom> {
     if peers().any(|(id, _)| id.is_current() && id < node.config().node) {
         return Vec::new();
     }
-    // The first release reports no volume, so its listeners are known only by not sending.
+    // Release 0.1.0 reports no volume, so its listeners are known only by not sending.
     let sends = |id| {
         node.plan()
             .queue()

@@ -19,9 +19,9 @@ const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a request is retried while the leader does not answer.
 const RETRY_PERIOD: Duration = Duration::from_secs(6);
 
-/// The paths used by commands that the first release already served.
+/// The paths used by commands that release 0.1.0 already served.
 const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
-/// The path that cancels announcements. Leaders of the first two releases respond to it with 404.
+/// The path that cancels announcements. Leaders of 0.1.0 and 0.1.1 respond to it with 404.
 const CANCEL: &str = "/api/v1/announce/cancel";
 
 impl CommandClient<'_> {
@@ -137,7 +137,7 @@ impl CommandClient<'_> {
 
 /// Whether a 404 from `node` means that it lacks `path`, as opposed to a missing song, room or station.
 ///
-/// Only the first release lacks paths, and it is also the only one that does not serve nonces.
+/// Only release 0.1.0 lacks paths, and it is also the only one that does not serve nonces.
 fn lacks_path(node: SocketAddr, path: &str, home: Home) -> bool {
     !FIRST_RELEASE_PATHS.contains(&path)
         && matches!(

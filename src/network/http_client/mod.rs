@@ -244,7 +244,7 @@ impl HttpClient {
 /// Fetches the nonce with which requests to `addr` must be signed. This request needs no signature.
 ///
 /// # Errors
-/// If the request fails. The first release answers 404.
+/// If the request fails. Release 0.1.0 answers 404.
 pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, FetchError> {
     let key = random::seed().unwrap_or_default();
     let job = Job {

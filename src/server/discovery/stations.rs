@@ -33,7 +33,7 @@ pub fn run(
         },
     );
     let mut stations: Vec<Station> = session.directory.on_air().map(Station::of).collect();
-    // A leader of the first release sends no listing, so its entry is built from its heartbeat.
+    // A leader of release 0.1.0 sends no listing, so its entry is built from its heartbeat.
     if let Some(beat) = heard.filter(|beat| {
         session
             .directory

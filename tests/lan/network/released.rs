@@ -77,12 +77,12 @@ fn play_without_multicast(room_is_old: bool) {
     }
 }
 
-/// The first release counts every message that it does not know, including those that a room of 0.1.1 sends too.
+/// Release 0.1.0 counts every message that it does not know, including those that a room of 0.1.1 sends too.
 fn assert_only_messages_of_0_1_1_are_unknown(sender: &Process, capture: &Capture, room: &Host) {
-    /// The highest message number of the first release.
+    /// The highest message number of release 0.1.0.
     const TIME: u8 = 10;
     /// Loudness, Held and Goodbye.
-    const FROM_A_ROOM_OF_B316DF9: [u8; 3] = [15, 16, 17];
+    const FROM_A_ROOM_OF_0_1_1: [u8; 3] = [15, 16, 17];
     let stats = sender.events_named("stats").pop().unwrap();
     let mut reasons = stats["rejected_by"].as_object().unwrap().keys();
     assert!(reasons.all(|reason| reason == "control_unknown"), "{stats}");
@@ -93,7 +93,7 @@ fn assert_only_messages_of_0_1_1_are_unknown(sender: &Process, capture: &Capture
         .filter(|number| *number > TIME)
         .collect();
     assert!(
-        !later_messages.is_empty() && later_messages.is_subset(&FROM_A_ROOM_OF_B316DF9.into()),
+        !later_messages.is_empty() && later_messages.is_subset(&FROM_A_ROOM_OF_0_1_1.into()),
         "the room has sent the messages {later_messages:?}; {stats}"
     );
 }

@@ -25,7 +25,7 @@ fn released_listener_is_a_room_that_cannot_be_moved() {
     refused.exits(1).says(&["update"]);
     building.tune(0, "bar", "off");
     attic.wait_events("stats", attic.events_named("stats").len() + 2);
-    // The first release counts the control messages of later ones. A datagram of the site would be counted under another reason.
+    // Release 0.1.0 counts the control messages of later ones. A datagram of the site would be counted under another reason.
     let stats = attic.events_named("stats").pop().unwrap();
     let mut reasons = stats["rejected_by"].as_object().unwrap().keys();
     assert!(reasons.all(|reason| reason == "control_unknown"), "{stats}");

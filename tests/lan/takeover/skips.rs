@@ -1,4 +1,4 @@
-//! A leader that is killed right after a skip. The simulator's `skips.rs` has the exact rules; here the heir can be a released node.
+//! A leader that is killed right after a skip. The simulator's `skips.rs` has the exact rules; here the heir can run an earlier release.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

@@ -107,7 +107,7 @@ impl Engine {
         self.unicast.subscribers.addrs().len()
     }
 
-    /// Whether the leader cannot serve this node: it is a released node or a bridge, or it is full.
+    /// Whether the leader cannot serve this node: it is a legacy node or a bridge, or it is full.
     pub fn must_poll(&self) -> bool {
         self.node
             .leader()

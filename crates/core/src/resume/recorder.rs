@@ -58,7 +58,7 @@ pub(super) struct Recorder {
     /// Nothing is written before this time.
     next_write_at: Instant,
     retry_delay: DoublingDelay,
-    /// Limits the rate of snapshots under a released leader, with one token for each `RELEASED_BYTES_PER_SECOND` bytes.
+    /// Limits the rate of snapshots under a legacy leader, with one token for each `RELEASED_BYTES_PER_SECOND` bytes.
     snapshots: TokenBucket,
 }
 

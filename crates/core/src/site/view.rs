@@ -79,7 +79,7 @@ pub enum Kind {
     Resident,
     /// It is listed while it runs.
     Visitor,
-    /// It runs an earlier release, and knows nothing of the site. The first release does not report its volume.
+    /// It runs an earlier release, and knows nothing of the site. Release 0.1.0 does not report its volume.
     Released {
         /// Its volume is known.
         has_volume: bool,

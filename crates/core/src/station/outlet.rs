@@ -192,7 +192,7 @@ impl Outlet {
                     doubted: false,
                 })
             }
-            // A node of the first release does not know about bridges and may stand for election, so refuse it in the leader's name.
+            // A node of release 0.1.0 does not know about bridges and may stand for election, so refuse it in the leader's name.
             Message::Ask(ask) if ask.station == station && self.replies.spend(now) => {
                 Message::Reply(VoteResponse {
                     station,

@@ -443,7 +443,7 @@ impl Roster {
             .filter(is_candidate)
             .map(|(id, peer)| (*id, peer.proven, peer.standing))
             .collect();
-        // A node whose multicast fails may not reach the released nodes either, which cannot subscribe.
+        // A node whose multicast fails may not reach the legacy nodes either, which cannot subscribe.
         let rank = |id: &NodeId, standing: &TakeoverReadiness| {
             let has_multicast = Delivery::of(*id, standing) != Some(Delivery::Unicast);
             (

@@ -78,7 +78,7 @@ fn plan_requests(world: &mut World, seconds: u64) -> u64 {
     world.counts.get("plan requests").copied().unwrap_or(0)
 }
 
-/// Released leaders can announce a digest that their plan does not have.
+/// Legacy leaders can announce a digest that their plan does not have.
 #[test]
 fn failed_plan_fetches_back_off_and_recover() {
     for answer in [Some(b"no plan".to_vec()), None] {

@@ -1,4 +1,4 @@
-//! The library methods of the first release, which encode one track at a time and play tracks in order of arrival.
+//! The library methods of release 0.1.0, which encode one track at a time and play tracks in order of arrival.
 
 use super::Library;
 use crate::track::Digest;

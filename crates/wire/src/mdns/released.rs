@@ -1,7 +1,7 @@
 //! The stateless responder of release 0.1.1, which is part of the released API.
 //!
 //! It does not probe. Of two nodes with one name, the one whose host name and port sort later is renamed. The tests of the current
-//! responder use it as a model of released nodes.
+//! responder use it as a model of legacy nodes.
 
 use simple_dns::{Packet, PacketFlag, ResourceRecord};
 

@@ -137,7 +137,7 @@ pub struct ReleasedRoom {
     pub node: NodeId,
     /// Its name.
     pub name: String,
-    /// Its volume; `None` for the first release, which does not report it.
+    /// Its volume; `None` for release 0.1.0, which does not report it.
     pub volume: Option<Volume>,
 }
 

@@ -126,7 +126,7 @@ pub struct Room {
     pub returns_at: Option<String>,
     /// Whether `lanradio tune` can move it.
     pub movable: bool,
-    /// Its volume; `None` for a room that runs the first release.
+    /// Its volume; `None` for a room that runs release 0.1.0.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
@@ -153,7 +153,7 @@ pub struct Speaker {
     pub address: Option<IpAddr>,
     /// The web page and API of its computer; `None` if it is offline or outdated, or other computers cannot reach it.
     pub page: Option<String>,
-    /// Its volume; `None` if it runs the first release.
+    /// Its volume; `None` if it runs release 0.1.0.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
@@ -203,7 +203,7 @@ impl Report {
         (page, own_station): (SocketAddr, Option<&str>),
         key: bool,
     ) -> Report {
-        // A station of released nodes is known only from its listing.
+        // A station of legacy nodes is known only from its listing.
         let listed = directory
             .names()
             .into_iter()

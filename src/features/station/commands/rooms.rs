@@ -125,7 +125,7 @@ fn list_or_change(
             volume: change.into(),
         };
         match client.command_station(&body) {
-            // A released leader changes only one room per request.
+            // A legacy leader changes only one room per request.
             Err(ClientError::NotUnderstood(_)) => {}
             result => return Ok(result.map(|_| String::new())?),
         }

@@ -143,7 +143,7 @@ impl Participant {
         }))
     }
 
-    /// Whether any node may be listening. Bridges, relays and rooms of the first release report no volume, so the only node that is known
+    /// Whether any node may be listening. Bridges, relays and rooms of release 0.1.0 report no volume, so the only node that is known
     /// not to listen is a leader of the current release without a volume.
     fn may_be_heard(&self) -> bool {
         let node = self.member.engine.node();

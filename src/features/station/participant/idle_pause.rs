@@ -61,7 +61,7 @@ impl Participant {
 
     /// Whether the station has a listener that the site may not know of, such as a client of its stream.
     pub(crate) fn hears_listeners(&self, now: Instant) -> bool {
-        // Relays and bridges have no speaker, but report what they receive. The first release reports no volume.
+        // Relays and bridges have no speaker, but report what they receive. Release 0.1.0 reports no volume.
         let mut peers = self.member.engine.node().roster().peers();
         peers.any(|(id, peer)| {
             !peer.fell_silent

@@ -47,7 +47,7 @@ impl Delivery {
         }
     }
 
-    /// Reads a node's delivery from its standing. `None` for a released node, which does not report it.
+    /// Reads a node's delivery from its standing. `None` for a legacy node, which does not report it.
     pub fn of(node: NodeId, standing: &TakeoverReadiness) -> Option<Delivery> {
         node.is_current().then_some(match standing.age_s & 1 {
             0 => Delivery::Multicast,

@@ -113,7 +113,7 @@ impl Node {
         }
     }
 
-    /// How a node gets its sound. None for the leader, and for a released node.
+    /// How a node gets its sound. None for the leader, and for a legacy node.
     pub fn delivery_of(&self, node: NodeId) -> Option<Delivery> {
         if self.followed_term()?.leader.short() == node.short() {
             return None;

@@ -51,7 +51,7 @@ pub enum Origin {
     Complete,
     /// The queue has only the entries around the cursor, while the rest is being loaded.
     Partial,
-    /// The queue was imported from a released leader.
+    /// The queue was imported from a legacy leader.
     Released(Imported),
 }
 
@@ -60,7 +60,7 @@ pub enum Origin {
 pub struct Plan {
     /// What plays when.
     pub timeline: Timeline,
-    /// The pending seek. The digest does not cover it, because released nodes do not know it.
+    /// The pending seek. The digest does not cover it, because legacy nodes do not know it.
     pub seek: Option<Seek>,
     queue: Queue,
     name: Name,
@@ -175,7 +175,7 @@ impl Plan {
         self.naming = Naming::inherit(&self.timeline, &self.queue, window, version, digest);
     }
 
-    /// Widens the window to as much of the queue as fits, from the next publication on. Call this when a released node asks for the plan.
+    /// Widens the window to as much of the queue as fits, from the next publication on. Call this when a legacy node asks for the plan.
     pub fn widen(&mut self) {
         self.name.window = Window::Wide;
     }

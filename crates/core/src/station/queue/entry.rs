@@ -87,7 +87,7 @@ impl fmt::Display for EntryId {
     }
 }
 
-/// Commands and released nodes have only one type of id.
+/// Commands and legacy nodes have only one type of id.
 impl From<EntryId> for TrackId {
     fn from(id: EntryId) -> TrackId {
         TrackId(id.0)
@@ -241,7 +241,7 @@ pub struct Entry {
     pub turn: Turn,
     /// What users see.
     pub label: Label,
-    /// The id of its packets. The first encoding has the same bytes as `id`, because released nodes know only one id for both.
+    /// The id of its packets. The first encoding has the same bytes as `id`, because legacy nodes know only one id for both.
     pub encoding: TrackId,
     /// The state of its encoding; `None` while nothing is encoded.
     pub packets: Option<Box<Packets>>,

@@ -196,7 +196,7 @@ impl Queue {
             .or_else(|| self.fallback.by_encoding(id))
     }
 
-    /// Looks up an id from a command or another node. This may be an encoding id, which released nodes use for the entry.
+    /// Looks up an id from a command or another node. This may be an encoding id, which legacy nodes use for the entry.
     pub fn resolve(&self, id: TrackId) -> Option<&SharedEntry> {
         self.get(EntryId(id.0)).or_else(|| self.by_encoding(id))
     }

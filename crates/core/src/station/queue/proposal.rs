@@ -14,7 +14,7 @@ pub const MAX_PROPOSED: usize = 500;
 pub struct Proposal {
     /// The node that proposes them.
     pub node: NodeId,
-    /// The sequence number, which keeps a late proposal from undoing a newer one. Released nodes do not number theirs.
+    /// The sequence number, which keeps a late proposal from undoing a newer one. Legacy nodes do not number theirs.
     pub number: Option<u64>,
     /// The operations, which may only be [`Op::Add`], [`Op::Update`] and [`Op::Remove`].
     pub ops: Vec<Op>,

@@ -15,7 +15,7 @@ use lanradio_wire::NodeId;
 
 /// How many commands a released plan remembers.
 const MAX_DONE: usize = 64;
-/// The number of tracks that a wide window leaves free, so that a released leader can add songs.
+/// The number of tracks that a wide window leaves free, so that a legacy leader can add songs.
 const SPARE_TRACKS: usize = 96;
 
 /// How much of the queue a released plan contains.
@@ -24,7 +24,7 @@ pub enum Window {
     /// The scheduled songs and the next few. The cost of an edit then does not depend on the length of the queue.
     #[default]
     Narrow,
-    /// As much as fits, because a released node takes part in the station.
+    /// As much as fits, because a legacy node takes part in the station.
     Wide,
 }
 
@@ -102,7 +102,7 @@ fn placed(span: &Span) -> Placed {
 /// The tracks of the window, and the number of them that are behind the cursor.
 fn tracks(timeline: &Timeline, queue: &Queue, window: Window) -> (Vec<Track>, usize) {
     let (max_tracks, max_fallback) = window.limits();
-    // A released leader would wait for ever for a song whose file is missing.
+    // A legacy leader would wait for ever for a song whose file is missing.
     let is_listed =
         |entry: &&SharedEntry| entry.packets.is_some() || queue.unavailable(entry).is_none();
     let cued = queue.cued().and_then(|(id, _)| queue.get(id));
@@ -164,7 +164,7 @@ fn turns(queue: &Queue, entry: &Entry) -> Turns {
     }
 }
 
-/// The track for a tombstone. It is marked as empty as well as removed, so that the first release skips it too.
+/// The track for a tombstone. It is marked as empty as well as removed, so that release 0.1.0 skips it too.
 fn removed_track(tombstone: &Tombstone) -> Track {
     Track {
         id: tombstone.id.into(),

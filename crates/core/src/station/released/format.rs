@@ -1,6 +1,6 @@
 //! The bytes of a released plan.
 //!
-//! The first release reads the postcard form of [`Known`] and ignores what follows. The second appends *hints* in columns, each with one
+//! Release 0.1.0 reads the postcard form of [`Known`] and ignores what follows. Release 0.1.1 appends *hints* in columns, each with one
 //! value per track. A column that is missing, malformed or of the wrong length leaves its values at their defaults.
 
 use std::collections::VecDeque;
@@ -29,7 +29,7 @@ pub struct ReleasedPlan {
     pub(super) playback: Playback,
 }
 
-/// The part that the first release knows, and that the digest covers.
+/// The part that release 0.1.0 knows, and that the digest covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Known {
     pub(super) version: u64,
@@ -67,7 +67,7 @@ pub(super) struct Track {
     pub(super) hints: Hints,
 }
 
-/// The fields of a track that the second release added. They are sent in columns after the plan.
+/// The fields of a track that release 0.1.1 added. They are sent in columns after the plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Hints {
     pub(super) turns: Turns,
@@ -84,7 +84,7 @@ pub(super) struct Hints {
 /// How often a track plays, in the released format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Turns {
-    /// The track comes from the first release, which repeats everything in a loop.
+    /// The track comes from release 0.1.0, which repeats everything in a loop.
     #[default]
     Unspecified,
     Always,
@@ -120,7 +120,7 @@ impl ReleasedPlan {
         self.known.version = version;
     }
 
-    /// The plan's name: the first 24 bits of BLAKE3 over the part that the first release knows.
+    /// The plan's name: the first 24 bits of BLAKE3 over the part that release 0.1.0 knows.
     pub fn digest(&self) -> PlanDigest {
         let hash = blake3::hash(&append(Vec::new(), &self.known));
         let [a, b, c, ..] = *hash.as_bytes();

@@ -1,4 +1,4 @@
-//! Conversion of a released leader's plan into a timeline and a queue.
+//! Conversion of a legacy leader's plan into a timeline and a queue.
 
 use std::collections::VecDeque;
 

@@ -3,7 +3,7 @@
 use super::format::MAX_TRACKS;
 use crate::station::queue::{Queue, SharedEntry};
 
-/// The origin of a queue that was imported from a released leader.
+/// The origin of a queue that was imported from a legacy leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Imported {
     /// The leader's plan. It is passed on unchanged, because an export of the imported queue could have another digest.

@@ -1,4 +1,4 @@
-//! The parts of the protocol that a released leader lacks, and for which there is no substitute. All are false under a current leader.
+//! The parts of the protocol that a legacy leader lacks, and for which there is no substitute. All are false under a current leader.
 
 use crate::station::plan::Plan;
 

@@ -1,19 +1,19 @@
-//! The adapter for nodes of releases 0.1.0 and 0.1.1: their formats, and the behaviour that exists only for them.
+//! The adapter for legacy nodes, which run 0.1.0 or 0.1.1: their formats, and the behaviour that exists only for them.
 //!
 //! Those nodes know one *plan* that holds both the timeline and a queue of up to 4,096 tracks, and one id for a song and its packets.
 //! The leader publishes its state in that format too, with a window of the queue around the cursor, and the digest in every packet is the
-//! hash of these bytes. Released nodes can therefore cover and take over. Under a released leader, a current node imports each plan as a
+//! hash of these bytes. Legacy nodes can therefore cover and take over. Under a legacy leader, a current node imports each plan as a
 //! whole, and sends its proposals as submissions.
 //!
 //! The supplier, replication and the node call the adapter without asking which release leads. Under a current leader, these calls leave
 //! the protocol as it is.
 //!
 //! * `format`, `export`, `import`, `submission`: the codec
-//! * `naming`: the digest of a plan, which released nodes must be able to verify
+//! * `naming`: the digest of a plan, which legacy nodes must be able to verify
 //! * `whole_plan`, `imported`: receiving, holding and serving a plan in the released format
 //! * `requests`: proposals and commands in the form that the leader understands
-//! * `supplying`: what a supplier does differently under a released leader, and the state that it needs for that
-//! * `limits`: the parts of the protocol that a released leader lacks
+//! * `supplying`: what a supplier does differently under a legacy leader, and the state that it needs for that
+//! * `limits`: the parts of the protocol that a legacy leader lacks
 //!
 //! Nothing outside this module and [`Asset`](lanradio_wire::asset::Asset) knows reserved frame numbers or hint columns.
 

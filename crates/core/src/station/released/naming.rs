@@ -1,4 +1,4 @@
-//! The digest of a plan. It is the hash of the plan in the released format, so that released nodes can verify what they fetch.
+//! The digest of a plan. It is the hash of the plan in the released format, so that legacy nodes can verify what they fetch.
 
 use super::export::Window;
 use super::format::ReleasedPlan;

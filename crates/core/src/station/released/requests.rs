@@ -11,7 +11,7 @@ use lanradio_wire::{NodeId, TrackId};
 pub enum ProposalFormat {
     /// `POST /queue`.
     Current,
-    /// `POST /programme`, the submission of the released nodes.
+    /// `POST /programme`, the submission of the legacy nodes.
     Released,
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn encode_proposal(proposal: &Proposal, plan: &Plan) -> (ProposalForm
     }
 }
 
-/// Translates the song ids in `change` for a released leader, which knows a song only by the id of its encoding.
+/// Translates the song ids in `change` for a legacy leader, which knows a song only by the id of its encoding.
 pub(crate) fn with_leaders_ids(change: Change, plan: &Plan) -> Change {
     if !plan.is_released() {
         return change;

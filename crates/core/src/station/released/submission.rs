@@ -12,7 +12,7 @@ use crate::station::queue::{
 };
 use lanradio_wire::NodeId;
 
-/// The part that the first release knows. It is followed by the hints as a byte string, `leaves` and `replaces`.
+/// The part that release 0.1.0 knows. It is followed by the hints as a byte string, `leaves` and `replaces`.
 #[derive(Serialize, Deserialize)]
 struct Submission {
     owner: NodeId,
@@ -20,7 +20,7 @@ struct Submission {
     open: bool,
 }
 
-/// The submission that asks a released leader for the same as `proposal`. `queue` was imported from that leader's plan.
+/// The submission that asks a legacy leader for the same as `proposal`. `queue` was imported from that leader's plan.
 pub fn submission_of(proposal: &Proposal, queue: &Queue) -> Vec<u8> {
     let track = |entry: &Entry, is_withdrawn: bool| {
         let turns = match entry.turn {
@@ -29,7 +29,7 @@ pub fn submission_of(proposal: &Proposal, queue: &Queue) -> Vec<u8> {
             Turn::Fallback => Turns::Fallback,
         };
         let mut track = Track::of(entry, turns);
-        // A released leader cannot mark a song as unavailable, but it skips an empty one.
+        // A legacy leader cannot mark a song as unavailable, but it skips an empty one.
         if is_withdrawn || entry.is_missing {
             track.frames = Some(0);
             track.hash = Some([0; 32]);

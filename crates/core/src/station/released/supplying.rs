@@ -1,4 +1,4 @@
-//! A supplier's behaviour under a released leader.
+//! A supplier's behaviour under a legacy leader.
 //!
 //! Such a leader only appends, accepts only a node's own songs, and records less about each of them. The adapter therefore drops the work
 //! that this leader would never confirm, and achieves the rest by other means: with commands that move songs, and with songs that are added
@@ -16,7 +16,7 @@ use lanradio_wire::{FrameIndex, NodeId};
 /// A leader that can replace songs has done so within this time.
 const REPLACE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The state that a supplier needs only for released leaders.
+/// The state that a supplier needs only for legacy leaders.
 #[derive(Debug, Default)]
 pub(crate) struct Supplying {
     /// Some of this node's songs are meant to repeat.
@@ -68,7 +68,7 @@ impl Supplying {
         self.station = StationState::default();
     }
 
-    /// Brings the backlog of the node `me` up to date with a released leader's plan. `position` is the frame that goes on air next.
+    /// Brings the backlog of the node `me` up to date with a legacy leader's plan. `position` is the frame that goes on air next.
     pub(crate) fn review(
         &mut self,
         backlog: Backlog<'_>,
@@ -86,12 +86,12 @@ impl Supplying {
         }
     }
 
-    /// Whether a released leader has yet to move added songs to their places. `is_asking` says that a command is unanswered.
+    /// Whether a legacy leader has yet to move added songs to their places. `is_asking` says that a command is unanswered.
     pub(crate) fn is_placing(&self, plan: &Plan, is_asking: bool) -> bool {
         plan.is_released() && (!self.station.misplaced.is_empty() || is_asking)
     }
 
-    /// The next command that moves a misplaced song, which is needed because a released leader can only append. `current` is the song on
+    /// The next command that moves a misplaced song, which is needed because a legacy leader can only append. `current` is the song on
     /// air.
     pub(crate) fn poll_move(&mut self, queue: &Queue, current: Option<EntryId>) -> Option<Change> {
         let (song, place) = self.station.misplaced.pop_front()?;
@@ -117,7 +117,7 @@ impl Supplying {
         self.station.replace_asked_at = None;
     }
 
-    /// Whether the leader has ignored that request for so long that it must run the first release. The first call starts the timer.
+    /// Whether the leader has ignored that request for so long that it must run release 0.1.0. The first call starts the timer.
     pub(crate) fn replacement_has_failed(&mut self, plan: &Plan, now: Instant) -> bool {
         plan.is_released()
             && now.since(*self.station.replace_asked_at.get_or_insert(now)) >= REPLACE_TIMEOUT
@@ -151,14 +151,14 @@ pub(crate) fn refuses(plan: &Plan, me: NodeId, entry: &Entry) -> bool {
     plan.is_released() && entry.owner != me
 }
 
-/// Whether a released leader has done all that it can about a removal by the node `me`. It need not leave a tombstone, and removes no
+/// Whether a legacy leader has done all that it can about a removal by the node `me`. It need not leave a tombstone, and removes no
 /// song of another owner. `None` under a current leader.
 pub(crate) fn has_removed(plan: &Plan, me: NodeId, id: EntryId) -> Option<bool> {
     plan.is_released()
         .then(|| plan.queue().get(id).is_none_or(|entry| entry.owner != me))
 }
 
-/// Whether `own` differs from `known` in a way that a released leader records. The first release does not even record that a song is
+/// Whether `own` differs from `known` in a way that a legacy leader records. Release 0.1.0 does not even record that a song is
 /// unencoded. `None` under a current leader.
 pub(crate) fn is_news(plan: &Plan, known: &Entry, own: &Entry) -> Option<bool> {
     plan.is_released().then(|| match own.packets {
@@ -190,7 +190,7 @@ pub(crate) fn substitute_for_adoption(
     }
 }
 
-/// Reduces the additions that the node `me` has rescued to what a released leader can take. `renew` copies a song under a new id.
+/// Reduces the additions that the node `me` has rescued to what a legacy leader can take. `renew` copies a song under a new id.
 pub(crate) fn adapt_rescued(
     additions: &mut Vec<(SharedEntry, Place)>,
     plan: &Plan,
@@ -220,7 +220,7 @@ pub(crate) fn not_replaced_warning(leader: &str) -> String {
     )
 }
 
-/// The songs of the node `me` that are over at `position`, and that the queue shows as repeating. In a loop, a leader of the first release
+/// The songs of the node `me` that are over at `position`, and that the queue shows as repeating. In a loop, a leader of release 0.1.0
 /// repeats every song.
 fn played_in_loop(plan: &Plan, me: NodeId, position: FrameIndex) -> impl Iterator<Item = EntryId> {
     let queue = plan.queue();

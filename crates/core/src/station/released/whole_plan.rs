@@ -28,7 +28,7 @@ impl WholePlan {
         })
     }
 
-    /// Its name. The window is wide, because a released node takes part in the station.
+    /// Its name. The window is wide, because a legacy node takes part in the station.
     pub(crate) fn name(&self) -> Name {
         Name {
             version: self.plan.version(),
@@ -56,12 +56,12 @@ impl WholePlan {
 }
 
 impl Plan {
-    /// Whether it comes from a released leader.
+    /// Whether it comes from a legacy leader.
     pub fn is_released(&self) -> bool {
         matches!(self.origin(), Origin::Released(_))
     }
 
-    /// The plan for a released node, or `None` if this copy of the queue cannot reproduce it.
+    /// The plan for a legacy node, or `None` if this copy of the queue cannot reproduce it.
     pub fn released_bytes(&self) -> Option<Vec<u8>> {
         if let Origin::Released(imported) = self.origin() {
             return Some(imported.bytes.clone());

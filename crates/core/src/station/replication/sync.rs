@@ -19,7 +19,7 @@ use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
 const PLAN_RETRY_DELAY: Duration = Duration::from_millis(200);
 /// The number of attempts with that pause. Each further pause is twice as long as the one before.
 const PLAN_QUICK_TRIES: u32 = 3;
-/// The longest pause: a released plan can have 2 MiB, and a released leader may serve one that never matches its digest.
+/// The longest pause: a released plan can have 2 MiB, and a legacy leader may serve one that never matches its digest.
 const MAX_PLAN_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// What a follower knows of its leader's plan.

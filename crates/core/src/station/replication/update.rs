@@ -1,6 +1,6 @@
 //! The request for a plan, and the formats of the response.
 //!
-//! A current node adds a query to the released `GET /plan/DIGEST`. A released leader ignores it and returns its whole plan. A current one
+//! A current node adds a query to the released `GET /plan/DIGEST`. A legacy leader ignores it and returns its whole plan. A current one
 //! returns the timeline and only the part of the queue that the node lacks. One request thus serves both.
 
 use serde::{Deserialize, Serialize};

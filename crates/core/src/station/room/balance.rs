@@ -36,7 +36,7 @@ pub(crate) struct Weights {
 #[derive(Clone, Copy, Debug)]
 struct Level {
     percent: u16,
-    /// The weight from a change of all rooms, or else the last volume above 0. The latter preserves the balance when a released node turns
+    /// The weight from a change of all rooms, or else the last volume above 0. The latter preserves the balance when a legacy node turns
     /// the rooms down one by one.
     weight: Option<u16>,
     set_by: SetBy,

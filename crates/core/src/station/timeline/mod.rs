@@ -27,7 +27,7 @@ pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
 pub const KEPT_FRAMES: u64 = 500;
 /// The maximum number of spans, and of runs, in a received timeline. Each has at least one frame.
 const MAX_PARTS: usize = 2 * KEPT_FRAMES as usize;
-/// The nominal length of live sound that has not ended: 248 days. It needs one, because released nodes cut an open span that no node holds.
+/// The nominal length of live sound that has not ended: 248 days. It needs one, because legacy nodes cut an open span that no node holds.
 const ENDLESS: u64 = 1 << 30;
 
 /// What a span plays.

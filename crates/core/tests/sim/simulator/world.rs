@@ -95,7 +95,7 @@ pub(crate) struct World {
     pub(crate) muffles_copies: bool,
     /// The hosts whose multicast is or has been bad.
     pub(crate) multicast: BTreeMap<usize, Multicast>,
-    /// Hosts that start from now on take no subscriptions, like released nodes.
+    /// Hosts that start from now on take no subscriptions, like legacy nodes.
     pub(crate) starts_released: bool,
     /// Hosts from which no frames can be copied.
     pub(crate) stingy: Vec<usize>,

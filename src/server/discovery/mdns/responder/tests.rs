@@ -185,7 +185,7 @@ impl Link {
         wanted.map(|(at, _)| *at).collect()
     }
 
-    /// Lets the link settle, and returns how often each node was renamed. The released node comes last.
+    /// Lets the link settle, and returns how often each node was renamed. The legacy node comes last.
     fn renames(&mut self) -> Vec<u8> {
         self.run(8_000);
         for node in &self.nodes {

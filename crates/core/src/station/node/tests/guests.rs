@@ -27,11 +27,11 @@ fn loop_and_guest(turn: Turn) -> (Bench, Bench) {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Release {
     Current,
-    /// The first release, which knows no hints.
+    /// Release 0.1.0, which knows no hints.
     First,
 }
 
-/// The shortest prefix of a message that can be parsed, which is all that the first release understands.
+/// The shortest prefix of a message that can be parsed, which is all that release 0.1.0 understands.
 fn without_hints(bytes: &[u8], parses: impl Fn(&[u8]) -> bool) -> Vec<u8> {
     let mut prefixes = (0..=bytes.len()).map(|length| &bytes[..length]);
     prefixes.find(|prefix| parses(prefix)).unwrap().to_vec()

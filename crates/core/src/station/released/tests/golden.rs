@@ -1,6 +1,6 @@
 //! Messages as the released code writes them. They must never be regenerated with the current code.
 
-/// The plan 5a5ab7 of `send --loop a.wav b.wav`, as the first release served it.
+/// The plan 5a5ab7 of `send --loop a.wav b.wav`, as release 0.1.0 served it.
 pub(super) const FIRST_PLAN: &str = "\
     0a0100000003a1aa5489a2754b78ec51aa643f70bb4f0001330001610054957362b6318d0ad0bd97556ec0fd0f33011a00016200a1aa5489a2754b78\
     ec51aa643f70bb4f4d01330001610080010102a1aa5489a2754b78ec51aa643f70bb4f96e4a9b0bfb1fbea470161000133013cce95c2c4c8112b9fd9\
@@ -18,7 +18,7 @@ pub(super) const LOOP: &str = "\
     040404040404040404040404040407077469746c6520340462616e640000010109040102010504016501670166016804000001010101010101010101\
     010101010101010004010001000400000101010101010101010101010101010101bf0100040000000100000000010909090909090909090909090909\
     090909013201cc0800022a002b01010405616c62756d00000004016ddc26847ce3ddbfd79789e13d6467330100000004000000a846";
-/// The length of the part of [`LOOP`] that the first release writes.
+/// The length of the part of [`LOOP`] that release 0.1.0 writes.
 pub(super) const LOOP_WITHOUT_HINTS: usize = 393;
 
 /// The plan 1f225c: of four songs, 2 is removed, 3 repeats and is paused at frame 70, and 4 is lost from frame 120 on.
@@ -39,7 +39,7 @@ pub(super) const SUBMISSION: &str = "\
     040407077469746c6520340462616e640000016a04010102050401650166016701680400010101010101010101010101010101010100000401010000\
     04000101010101010101010101010101010101bf01000004000000010405616c62756d00000004016ddc26847ce3ddbfd79789e13d64673301000000\
     04000000a8460101";
-/// The length of the part of [`SUBMISSION`] that the first release writes.
+/// The length of the part of [`SUBMISSION`] that release 0.1.0 writes.
 pub(super) const SUBMISSION_WITHOUT_HINTS: usize = 199;
 
 pub(super) fn bytes(hex: &str) -> Vec<u8> {

@@ -109,7 +109,7 @@ fn submit(entries: &[Entry], queue: &Queue) -> Result<Vec<Op>, ProposalError> {
     proposal_of(&bytes, queue, |other| other == node).map(|proposal| proposal.ops)
 }
 
-/// Reads a plan as the first release does, with its own types and limits, and returns its tracks' ids, the cursor and the digest.
+/// Reads a plan as release 0.1.0 does, with its own types and limits, and returns its tracks' ids, the cursor and the digest.
 fn read_as_first_release(bytes: &[u8]) -> (Vec<[u8; 16]>, usize, PlanDigest) {
     type Run = (u64, u64, Option<u64>);
     type Placed = ([u8; 16], u64, Option<u64>, u64, String, String);

@@ -1,4 +1,4 @@
-//! Tests of a supplier's behaviour under a released leader.
+//! Tests of a supplier's behaviour under a legacy leader.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -18,7 +18,7 @@ fn song(n: u8, owner: NodeId) -> SharedEntry {
     Entry::new(id(n), owner, Turn::Once, &Label::new("title", "")).into()
 }
 
-/// The plans of a current and of a released leader whose queues hold the songs 1 and 2 of this node.
+/// The plans of a current and of a legacy leader whose queues hold the songs 1 and 2 of this node.
 fn plans() -> (Plan, Plan) {
     let mut current = Plan::default();
     current.install_queue(Queue::default(), Origin::Complete);
