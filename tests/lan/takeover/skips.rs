@@ -34,6 +34,8 @@ pub(crate) fn kill_after_a_skip(frames: usize, heir: &str) {
         room.wait_joined();
         (name, room)
     });
+    // Without a passphrase, the password is empty.
+    let password = String::from_utf8(lan.run(0, "key api").stdout).unwrap();
     let http = format!("--http=0.0.0.0:{PORT}");
     let sender = lan.start(
         0,
@@ -52,7 +54,7 @@ pub(crate) fn kill_after_a_skip(frames: usize, heir: &str) {
     let mut api = lan.hosts[0].enter(|| TcpStream::connect(("127.0.0.1", PORT)).unwrap());
     write!(
         api,
-        "POST /api/v1/next HTTP/1.1\r\nHost: 127.0.0.1:{PORT}\r\nContent-Length: 0\r\n\r\n"
+        "POST /api/v1/next HTTP/1.1\r\nHost: 127.0.0.1:{PORT}\r\nAuthorization: Bearer {}\r\nContent-Length: 0\r\n\r\n", password.trim()
     )
     .unwrap();
     std::thread::sleep(Duration::from_millis(2 + 20 * frames as u64));
