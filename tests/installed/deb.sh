@@ -82,5 +82,4 @@ left=$(cd "$root" && find . -iname '*lanradio*' ! -path './var/lib/dpkg/*' | sor
 [ "$left" = "./etc/lanradio.conf ./root/.config/lanradio.conf" ] || fail "left behind: $left"
 ! grep lanradio "$root"/etc/{passwd,group} || fail "its user is left behind"
 
-echo "| a fresh $name: from \`apt install\` to 0.8 s of music | **$((took / 1000)).$((took % 1000 / 100)) s** | – |" \
-    "systemd in a container, ALSA from a near mirror, sound to a file | \`tests/installed/deb.sh $1\` |" | tee -a "${FIGURES_OUT:-/dev/null}"
+echo "a fresh $name took $((took / 1000)).$((took % 1000 / 100)) s from apt install to 0.8 s of music"
