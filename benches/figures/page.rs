@@ -46,7 +46,9 @@ pub(crate) fn render(run: &str) -> String {
         .map(|line| serde_json::from_str(line).unwrap())
         .collect();
     let mut page = format!(
-        "# Measurements\n\n{}\n`make figures` writes this page from a single run. This one was made on {run}.\n\n{CONDITIONS}",
+        "# Measurements\n\nHere is lanradio beside Snapcast and MPD. Less is better, and \"level\" means within {} %.\n\n{}\n\
+         `make figures` writes this page from a single run. This one was made on {run}.\n\n{CONDITIONS}",
+        100.0 * LEVEL_WITHIN,
         headlines(&figures)
     );
     for (topic, heading) in TOPICS {
