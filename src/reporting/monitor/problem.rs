@@ -105,7 +105,7 @@ pub enum Code {
     AlarmHeld,
     /// The library leaves out files or folders.
     FilesLeftOut,
-    /// A playlist file has entries that are not in the library.
+    /// A saved playlist or a playlist file has songs that are not in the library.
     PlaylistIncomplete,
     /// An edit has lost to one that was made elsewhere at about the same time.
     EditOverruled,

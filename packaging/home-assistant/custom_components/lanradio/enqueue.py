@@ -81,7 +81,7 @@ class Enqueuer:
     async def _async_add_url(self, station: str, url: str, enqueue: Enqueue) -> None:
         """Add a URL, without losing the queue to one that is refused as private.
 
-        lanradio refuses an IP address at once, but a name only when it plays it.
+        lanradio refuses an IP address at once, but a name only when it opens it.
         """
         if ip := await async_private_ip(self._hass, url):
             if own_url := own_url_at(self._hass, url, ip):
