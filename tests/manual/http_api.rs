@@ -8,6 +8,12 @@ use crate::markdown::{Page, anchor, code, escaped, joined, sentence};
 
 /// The part of a path that addresses another station.
 const AT_STATION: &str = "/stations/{station}";
+/// An argument that this many operations share is explained once, at the top of the page.
+const COMMON_FROM: usize = 10;
+const ARGUMENT_COLUMNS: [&str; 4] = ["argument", "in", "type", "meaning"];
+
+/// A parameter or a field of a JSON body, as a row under [`ARGUMENT_COLUMNS`].
+type Argument = [String; 4];
 
 /// An operation, with the routes that serve it: also by PUT, or also for any station.
 struct Operation<'a> {
@@ -21,12 +27,16 @@ pub(crate) fn page(document: &Value) -> String {
     let mut page = Page::new("Routes and schemas", "`docs/openapi.json`");
     page.markdown(
         "[The HTTP API](api.md) shows how to call these routes, and explains [permissions](api.md#access-control) and\n\
-         [errors](api.md#errors). In a path, `{station}` is a station's name, or `-` for the main station. Parameters and the fields of a\n\
-         body are optional unless they are marked as required. Names, titles and labels are untrusted text: never insert them as HTML.",
+         [errors](api.md#errors). In a path, `{station}` is a station's name, or `-` for the main station. Arguments\n\
+         are optional unless they are marked as required. Names, titles and labels are untrusted text: never insert them as HTML.",
     );
     let names = topics.keys().map(String::as_str).chain(["Schemas"]);
     let links = names.map(|name| format!("- [{name}](#{})", anchor(name)));
     page.markdown(joined(links, "\n"));
+    let common = common_arguments(topics.values().flatten());
+    page.markdown("## Common arguments");
+    page.markdown("Each route says which of these it takes.");
+    page.table(ARGUMENT_COLUMNS, common.iter().cloned());
     for (topic, operations) in &topics {
         page.markdown(format!("## {topic}"));
         let overview = operations.iter().map(|Operation { routes, fields }| {
@@ -35,7 +45,7 @@ pub(crate) fn page(document: &Value) -> String {
         });
         page.table(["route", "purpose"], overview);
         for operation in operations {
-            describe(&mut page, operation);
+            describe(&mut page, operation, &common);
         }
     }
     page.markdown("## Schemas");
@@ -83,25 +93,8 @@ fn parameters(operation: &Value) -> impl Iterator<Item = &Value> {
     items(&operation["parameters"]).filter(|one| one["in"] != "path" || one["name"] != "station")
 }
 
-fn describe(page: &mut Page, Operation { routes, fields }: &Operation<'_>) {
-    page.markdown(format!("### `{}`", routes[0]));
-    let summary = sentence(text(&fields["summary"]));
-    page.text(&format!("{summary} {}", text(&fields["description"])));
-    let others = joined(routes[1..].iter().map(|route| code(route)), ", ");
-    let body = &fields["requestBody"];
-    let successes = members(&fields["responses"]).filter(|(status, _)| !status.ends_with("XX"));
-    let facts = [
-        ("Also at", others),
-        ("Permission", code(text(&fields["x-permission"]))),
-        ("Body", meaning(body)),
-        ("Response", joined(successes.map(response), " ")),
-    ];
-    let facts = facts.into_iter().filter(|(_, fact)| !fact.is_empty());
-    page.markdown(joined(
-        facts.map(|(name, fact)| format!("- {name}: {fact}")),
-        "\n",
-    ));
-    let rows = parameters(fields).map(|one| {
+fn arguments(operation: &Value) -> impl Iterator<Item = Argument> {
+    let parameters = parameters(operation).map(|one| {
         let name = marked(text(&one["name"]), one["required"] == true, "required");
         [
             name,
@@ -110,13 +103,46 @@ fn describe(page: &mut Page, Operation { routes, fields }: &Operation<'_>) {
             meaning(one),
         ]
     });
-    page.table(["parameter", "in", "type", "meaning"], rows);
-    let schema = &body["content"]["application/json"]["schema"];
-    let rows = members(&schema["properties"]).map(|(name, field)| {
+    let schema = &operation["requestBody"]["content"]["application/json"]["schema"];
+    parameters.chain(members(&schema["properties"]).map(|(name, field)| {
         let name = marked(name, is_required(schema, name), "required");
-        [name, type_of(field), meaning(field)]
-    });
-    page.table(["field of the JSON body", "type", "meaning"], rows);
+        [name, "JSON".into(), type_of(field), meaning(field)]
+    }))
+}
+
+fn common_arguments<'a>(operations: impl Iterator<Item = &'a Operation<'a>>) -> Vec<Argument> {
+    let mut counts = BTreeMap::<Argument, usize>::new();
+    for argument in operations.flat_map(|operation| arguments(operation.fields)) {
+        *counts.entry(argument).or_default() += 1;
+    }
+    counts.retain(|_, count| *count >= COMMON_FROM);
+    counts.into_keys().collect()
+}
+
+fn describe(page: &mut Page, Operation { routes, fields }: &Operation<'_>, common: &[Argument]) {
+    page.markdown(format!("### `{}`", routes[0]));
+    let summary = sentence(text(&fields["summary"]));
+    page.text(&format!("{summary} {}", text(&fields["description"])));
+    let others = joined(routes[1..].iter().map(|route| code(route)), ", ");
+    let body = &fields["requestBody"];
+    let successes = members(&fields["responses"]).filter(|(status, _)| !status.ends_with("XX"));
+    let (shared, own): (Vec<_>, Vec<_>) = arguments(fields).partition(|one| common.contains(one));
+    let shared = shared
+        .iter()
+        .map(|[name, ..]| format!("[{name}](#common-arguments)"));
+    let facts = [
+        ("Also at", others),
+        ("Permission", code(text(&fields["x-permission"]))),
+        ("Common arguments", joined(shared, ", ")),
+        ("Body", meaning(body)),
+        ("Response", joined(successes.map(response), " ")),
+    ];
+    let facts = facts.into_iter().filter(|(_, fact)| !fact.is_empty());
+    page.markdown(joined(
+        facts.map(|(name, fact)| format!("- {name}: {fact}")),
+        "\n",
+    ));
+    page.table(ARGUMENT_COLUMNS, own);
 }
 
 fn response((status, response): (&String, &Value)) -> String {
