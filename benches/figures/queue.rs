@@ -1,6 +1,8 @@
 //! CPU and memory with a queue of 1,500 songs. This takes ten minutes, so `make soak` runs it.
 
 use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -25,6 +27,10 @@ pub(crate) fn scene() -> Vec<Figure> {
     sleep(MINUTE);
     let sender_cpu = sender.cpu_percent(MINUTE);
     sleep(8 * MINUTE);
+    let mut page = Vec::new();
+    request(&listener.page(), "GET", "/")
+        .read_to_end(&mut page)
+        .unwrap();
     let figure = |what: &str, unit, value, bound, method: &str| Figure {
         topic: Topic::Cost,
         what: what.into(),
@@ -49,5 +55,21 @@ pub(crate) fn scene() -> Vec<Figure> {
             64.0,
             "After ten minutes, with its copy of the next half hour.",
         ),
+        figure(
+            "Size of the web page's HTML",
+            "kB",
+            page.len() as f64 / 1_000.0,
+            100.0,
+            "Uncompressed, without the files that it loads.",
+        ),
     ]
+}
+
+/// Sends a request without a body to the web page at `url`. The answer can be read from the stream.
+pub(crate) fn request(url: &str, method: &str, path: &str) -> TcpStream {
+    let host = url.trim_start_matches("http://");
+    let mut stream = TcpStream::connect(host).unwrap();
+    let head = format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n");
+    stream.write_all(head.as_bytes()).unwrap();
+    stream
 }
