@@ -5,9 +5,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 . scripts/steps.sh
 
-# Optimised, but with the debug assertions that the simulator's flaws need.
-test=(env CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true PROPTEST_RNG_SEED="$RANDOM"
-    cargo test --workspace --locked --release --target-dir "${CARGO_TARGET_DIR:-target}/soak")
+test=(env PROPTEST_RNG_SEED="$RANDOM" cargo test --workspace --locked --profile optimised)
 
 new_seeds() { # TARGET TEST: simulates until a seed fails or the time is up, starting where no earlier soak has been
     local status=0
