@@ -95,8 +95,8 @@ fn of_two_founders_that_wake_from_a_stall_together_exactly_one_founds_the_statio
 
 /// With `stall`, both senders are stopped while they look for a station, and wake together long after that search has timed out.
 pub(super) fn start_two_senders(stall: bool) {
-    // Long enough for one to join the other on a busy machine.
-    const SECONDS: usize = 4;
+    // The founder starts to hand over up to 4 s after its own song, and the other song must outlast that.
+    const SECONDS: usize = 6;
     let lan = Lan::new(3);
     let song = song(&lan, SECONDS as f64);
     let capture = Capture::start(&lan);
