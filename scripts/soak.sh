@@ -9,6 +9,8 @@ test=(env PROPTEST_RNG_SEED="$RANDOM" cargo test --workspace --locked --profile 
 
 new_seeds() { # TARGET TEST: simulates until a seed fails or the time is up, starting where no earlier soak has been
     local status=0
+    # Running out of time counts as a pass, so that time must not go to the compiler.
+    "${test[@]}" "$1" --no-run || return
     LANRADIO_SEED=${LANRADIO_SEED:-$(date +%s)000} timeout "${SOAK_MINUTES:-10}m" \
         "${test[@]}" "$1" -- --ignored --exact "$2" --nocapture || status=$?
     [ "$status" = 124 ]
