@@ -3,10 +3,8 @@
 //! `LANRADIO_RELEASED` names the earlier binary. The tests read only events and recordings, because messages differ between releases.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
 use lanradio::wire::control;
-use lanradio_wire::apart::BEGINNING_FRAMES;
 use testkit::capture::Capture;
 use testkit::{Host, Lan, Process, binary, reference, wav};
 
@@ -105,12 +103,6 @@ pub(crate) fn released_binary() -> String {
         .expect("LANRADIO_RELEASED must name the binary of an earlier release")
 }
 
-/// Release 0.1.1 prints the same version as 0.1.0, but has the command `next`.
-fn is_0_1_0(program: &str) -> bool {
-    let help = Command::new(program).args(["next", "--help"]).output();
-    !help.unwrap().status.success()
-}
-
 fn assert_songs_played_in_full(listener: &Process, heard: &[wav::Block], songs: usize) {
     let blocks = songs * (SECONDS * 50.0) as usize;
     assert!(
@@ -162,10 +154,7 @@ fn released_room_without_multicast_plays_under_a_current_leader() {
 #[test]
 #[ignore = "run by make release-check"]
 fn released_heir_takes_over_in_any_frame_after_a_skip() {
-    let heir = released_binary();
-    // Release 0.1.0 does not copy the joint with which a song begins after a skip.
-    let uncopied = if is_0_1_0(&heir) { BEGINNING_FRAMES } else { 0 };
     for frames in 0..=HORIZON {
-        kill_after_a_skip(frames, &heir, uncopied as usize);
+        kill_after_a_skip(frames, &released_binary());
     }
 }

@@ -12,9 +12,8 @@ const NEW_FRAMES: usize = 150;
 pub(crate) const HORIZON: usize = 25;
 const PORT: u16 = 7_777;
 
-/// Kills the leader this many frames after a skip. `heir` is the program of the only standby, which by design has no copy of the
-/// first `uncopied` frames of the new song.
-pub(crate) fn kill_after_a_skip(frames: usize, heir: &str, uncopied: usize) {
+/// Kills the leader this many frames after a skip. `heir` is the program of the only standby.
+pub(crate) fn kill_after_a_skip(frames: usize, heir: &str) {
     let lan = Lan::new(3);
     // The old song is on the left channel, and the new one on the right.
     music::tones(48_000, &[400.0, 0.0], 20.0).save(&lan.dir.join("old.wav"), &[]);
@@ -80,7 +79,7 @@ pub(crate) fn kill_after_a_skip(frames: usize, heir: &str, uncopied: usize) {
         assert!(new >= NEW_FRAMES - HORIZON, "{name}: {new} frames");
         if has_plan {
             let first = heard.iter().position(|block| sounds(block, 1)).unwrap();
-            let song = &heard[first + 1..first + NEW_FRAMES - uncopied - 1];
+            let song = &heard[first + 1..first + NEW_FRAMES - 1];
             assert!(
                 first < 900 && new <= NEW_FRAMES + 2,
                 "{name}: {new} frames from {first}"
@@ -97,5 +96,5 @@ pub(crate) fn kill_after_a_skip(frames: usize, heir: &str, uncopied: usize) {
 
 #[test]
 fn next_song_plays_whole_though_the_leader_dies_within_the_old_horizon() {
-    kill_after_a_skip(HORIZON / 2, binary(), 0);
+    kill_after_a_skip(HORIZON / 2, binary());
 }
