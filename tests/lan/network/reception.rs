@@ -114,6 +114,7 @@ impl Bench {
         }
     }
 
+    /// The texts of the warnings on `host`.
     /// The texts of a node's warnings, and of its changes of delivery.
     fn warnings(&self, host: usize) -> Vec<String> {
         let events = ["warning", "delivery"].map(|name| self.node(host).events_named(name));
@@ -152,10 +153,6 @@ impl Bench {
     /// The send times of the frames that `host` did not play exactly.
     fn wrong_at(&self, host: usize, frames: &[Frame]) -> Vec<i64> {
         let heard = self.heard(host);
-        // If the leader is late when it stops, a standby covers frames beyond the end, which no room plays.
-        let unplayed = frames.iter().skip(heard.len()).rev();
-        let beyond_end = unplayed.take_while(|frame| frame.flags & 1 == 1).count();
-        let frames = &frames[..frames.len() - beyond_end];
         let sent = reference::decode(frames);
         let offsets = reference::offsets(frames);
         let whole = (0..).zip(&offsets).all(|(index, offset)| index == *offset);
