@@ -114,7 +114,6 @@ impl Bench {
         }
     }
 
-    /// The texts of the warnings on `host`.
     /// The texts of a node's warnings, and of its changes of delivery.
     fn warnings(&self, host: usize) -> Vec<String> {
         let events = ["warning", "delivery"].map(|name| self.node(host).events_named(name));
@@ -141,9 +140,16 @@ impl Bench {
         warned_ns
     }
 
-    /// All frames of the song, each once.
+    /// The frames up to the leader's last, each once. The station ends there, even if a standby has covered later ones.
     fn frames(&self) -> Vec<Frame> {
-        capture::first_copies(capture::media(&self.capture.so_far()))
+        let mut frames = capture::media(&self.capture.so_far());
+        let first = frames[0].seq;
+        let index = |frame: &Frame| frame.seq.wrapping_sub(first);
+        let is_cover = |frame: &Frame| frame.flags & 1 == 1;
+        let led = frames.iter().filter(|frame| !is_cover(frame));
+        let last = led.map(index).max().unwrap();
+        frames.retain(|frame| index(frame) <= last);
+        capture::first_copies(frames)
     }
 
     fn heard(&self, host: usize) -> Vec<wav::Block> {
