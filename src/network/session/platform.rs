@@ -64,7 +64,7 @@ pub trait Platform: Clocks {
     /// Whether the sockets were read so recently that nothing can have arrived since.
     fn is_on_time(&self, now: Instant) -> bool;
     /// Whether more datagrams have arrived since the sockets were read, so that deadlines should wait for them.
-    fn is_behind(&mut self, now: Instant) -> bool;
+    fn is_behind(&mut self) -> bool;
     /// Leaves the current multicast group, and joins `group`.
     fn move_to(&mut self, group: SocketAddr);
 }

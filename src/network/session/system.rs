@@ -228,8 +228,8 @@ impl Platform for System {
         self.sockets.is_on_time(now)
     }
 
-    fn is_behind(&mut self, now: Instant) -> bool {
-        self.sockets.is_behind(now)
+    fn is_behind(&mut self) -> bool {
+        self.sockets.is_behind()
     }
 
     fn move_to(&mut self, group: SocketAddr) {

@@ -173,7 +173,7 @@ impl<P: Platform> Services<P> {
         engine.set_unicast_default(self.site.is_unicast());
         self.participant
             .watch_listeners(|| room::has_tuned_room(&self.site), now);
-        if !self.session.system.is_behind(now) {
+        if !self.session.system.is_behind() {
             self.participant.handle_timeout(now);
         }
         self.flush_station();

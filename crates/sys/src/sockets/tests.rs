@@ -223,22 +223,22 @@ fn drain_ends_despite_an_endless_flood() {
 }
 
 #[test]
-fn busy_node_is_behind_until_it_reads_but_only_for_a_limited_number_of_turns() {
+fn node_is_behind_until_it_reads_but_only_for_a_limited_number_of_turns() {
     let mut node = open(&config());
     let clock = Clock::new();
     node.wait(&Waiter::new().unwrap(), Some(clock.now()));
-    let later = clock.now() + Duration::from_secs(1);
-    assert!(!node.is_behind(later), "nothing came");
+    assert!(!node.is_behind(), "nothing came");
     node.send_media(b"x").unwrap();
     let until = clock.now() + TIMEOUT;
-    while !node.is_behind(later) {
+    while !node.has_unread() {
         assert!(clock.now() < until, "it never came");
     }
-    assert!(!node.is_behind(Instant::default()), "it was not away");
-    let turns = (0..100).take_while(|_| node.is_behind(later)).count();
+    // This is what a thread sees if it was suspended just as the wait returned.
+    node.woke_at = clock.now();
+    let turns = (0..100).take_while(|_| node.is_behind()).count();
     assert_eq!(turns, MAX_BEHIND as usize);
     next(&mut node, &mut [0; MAX_DATAGRAM]);
-    assert!(!node.is_behind(clock.now() + Duration::from_secs(1)));
+    assert!(!node.is_behind());
 }
 
 #[test]

@@ -9,7 +9,7 @@ use crate::system::wait::{Source, poll};
 use crate::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
-/// A thread that has taken longer than this since the last wait checks whether more has arrived.
+/// A thread that has taken longer than this since the last wait has stalled.
 const STALL_THRESHOLD: Duration = Duration::from_millis(1);
 /// Deadlines are postponed for unread datagrams for at most this many turns in a row, so that a flood cannot hold them up.
 pub(super) const MAX_BEHIND: u32 = 8;
@@ -80,20 +80,16 @@ impl StationSockets {
 
     /// Whether datagrams have arrived while this thread was busy or not running. Deadlines must then wait for the next turn, so that a node
     /// whose messages are still unread does not time out.
-    pub fn is_behind(&mut self, now: Instant) -> bool {
-        let is_behind = self.has_stalled(now) && self.behind < MAX_BEHIND && self.has_unread();
+    pub fn is_behind(&mut self) -> bool {
+        // The time since the wait proves nothing: the thread may have been suspended just as the wait returned.
+        let is_behind = self.behind < MAX_BEHIND && self.has_unread();
         self.behind = if is_behind { self.behind + 1 } else { 0 };
         is_behind
     }
 
     /// Whether this thread has kept up: it has not stalled, and no deadlines were put off by [`StationSockets::is_behind`].
     pub fn is_on_time(&self, now: Instant) -> bool {
-        self.behind == 0 && !self.has_stalled(now)
-    }
-
-    /// Whether the last wait ended so long ago that more datagrams may have arrived.
-    fn has_stalled(&self, now: Instant) -> bool {
-        now.since(self.woke_at) >= STALL_THRESHOLD
+        self.behind == 0 && now.since(self.woke_at) < STALL_THRESHOLD
     }
 
     pub(super) fn has_unread(&self) -> bool {

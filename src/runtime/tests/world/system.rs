@@ -192,7 +192,7 @@ impl Platform for System {
         true
     }
 
-    fn is_behind(&mut self, _: Instant) -> bool {
+    fn is_behind(&mut self) -> bool {
         false
     }
 
