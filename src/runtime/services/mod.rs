@@ -78,7 +78,7 @@ pub(crate) struct Services<P> {
     storage: Option<Storage>,
     config: NodeConfig,
     servers: ServerState,
-    /// The participant was given work after its turn, so the next turn is due at once.
+    /// The participant has missed its turn or was given work after it, so the next turn is due at once.
     needs_turn: bool,
     /// The latest change of the speaker's sound device.
     device_news: Option<DeviceNews>,
@@ -173,7 +173,9 @@ impl<P: Platform> Services<P> {
         engine.set_unicast_default(self.site.is_unicast());
         self.participant
             .watch_listeners(|| room::has_tuned_room(&self.site), now);
-        if !self.session.system.is_behind() {
+        if self.session.system.is_behind() {
+            self.needs_turn = true;
+        } else {
             self.participant.handle_timeout(now);
         }
         self.flush_station();

@@ -258,6 +258,20 @@ fn room_that_wakes_plays_once_it_hears_the_others_or_has_waited_for_them() {
 
 #[test]
 #[ignore = "slow"]
+fn room_notices_its_sleep_although_its_first_turn_is_postponed() {
+    let mut house = House::new(2, flags);
+    house.split(&[0, 1], true);
+    house.world.run(20.0);
+    // A real room has sent an overdue beacon by then, which loops back to it.
+    let services = house.world[house.rooms[1]].services();
+    services.session.system.is_behind = true;
+    house.split(&[0, 1], false);
+    assert_eq!(house.listen(4.5), [true, false]);
+    assert_eq!(house.listen(1.0), [true, true]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn room_remembers_a_stop_after_it_was_turned_off() {
     let mut house = House::new(2, flags);
     house.split(&[0, 1], true);

@@ -29,7 +29,7 @@ impl Participant {
         }
     }
 
-    /// Notifies the player if the computer has slept. Call it before the player learns the new time.
+    /// Notifies the player if the computer has slept. Call it before the player learns the new time, and before the next tick is set.
     pub(super) fn detect_sleep(&mut self, now: Instant) {
         if now >= self.next_tick.max(self.woke_at) + SLEPT_AFTER {
             self.woke_at = now;

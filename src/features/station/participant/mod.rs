@@ -406,6 +406,7 @@ impl Participant {
         }
         self.watch_audience();
         if self.now >= self.next_tick {
+            self.detect_sleep(self.now);
             self.next_tick = self.now + SECOND;
             self.tick();
             self.leave_after_own_music();

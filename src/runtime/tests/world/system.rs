@@ -75,6 +75,8 @@ impl Ether {
 /// One computer's platform.
 pub(in super::super) struct System {
     pub(in super::super) clock: WallClock,
+    /// Whether the next full turn finds unread datagrams.
+    pub(in super::super) is_behind: bool,
     pub(super) ether: Rc<Ether>,
     addr: SocketAddr,
     group: SocketAddr,
@@ -87,6 +89,7 @@ impl System {
     pub(super) fn new(addr: SocketAddr, clock: WallClock, ether: &Rc<Ether>, seed: u64) -> System {
         System {
             clock,
+            is_behind: false,
             ether: Rc::clone(ether),
             addr,
             group: GROUP,
@@ -193,7 +196,7 @@ impl Platform for System {
     }
 
     fn is_behind(&mut self) -> bool {
-        false
+        std::mem::take(&mut self.is_behind)
     }
 
     fn move_to(&mut self, group: SocketAddr) {
