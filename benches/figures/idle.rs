@@ -17,7 +17,7 @@ const SPAN: Duration = Duration::from_secs(30);
 
 pub(crate) fn scene() -> Vec<Figure> {
     let lan = Lan::new(2);
-    let server = Server::start();
+    let server = Server::start_with_shared_memory(&["lr"]);
     let listener = lan.start_with(0, "listener", &["listen"], |command| {
         server.environment(command)
     });

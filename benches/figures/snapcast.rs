@@ -147,7 +147,7 @@ fn median(values: impl Iterator<Item = f64>) -> f64 {
 fn measure() -> Costs {
     let lan = Lan::new(12);
     let sinks = ["ours", "theirs", "bare", "takeover"];
-    let server = Server::start_with(&sinks);
+    let server = Server::start_with_shared_memory(&sinks);
     let (wav, raw) = (lan.path("song.wav"), lan.path("song.raw"));
     music::write(wav.as_ref(), SONG, "-ar 48000 -ac 2");
     music::write(raw.as_ref(), SONG, "-ar 48000 -ac 2 -f s16le");

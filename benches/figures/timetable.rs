@@ -23,7 +23,7 @@ const METHOD: &str = "A lone resident with a sound device, over 60 s in which no
 pub(crate) fn scene() -> Vec<Figure> {
     // On one network, the two would share their timetable.
     let lans = [Lan::new(2), Lan::new(2)];
-    let server = Server::start();
+    let server = Server::start_with_shared_memory(&["lr"]);
     let nodes = [0, 1].map(|n| listener(&lans[n], &server));
     let lan = &lans[1];
     std::fs::write(lan.dir.join("rules.csv"), rules()).unwrap();

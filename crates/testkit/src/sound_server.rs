@@ -23,6 +23,8 @@ pub const RATE: usize = 48_000;
 pub struct Server {
     dir: PathBuf,
     modules: Vec<String>,
+    /// Off by default, because PulseAudio 16.1 can abort while it releases the shared memory of a client that has left.
+    shares_memory: bool,
     child: Option<Child>,
 }
 
@@ -65,6 +67,7 @@ impl Server {
         Server {
             dir,
             modules,
+            shares_memory: false,
             child: None,
         }
     }
@@ -77,6 +80,14 @@ impl Server {
     /// Starts a server with null sinks of these names.
     pub fn start_with(sinks: &[&str]) -> Server {
         let mut server = Server::prepare_with(sinks);
+        server.run();
+        server
+    }
+
+    /// Like `start_with`, but clients pass their samples through shared memory, as on a desktop. Use it to measure CPU time and memory.
+    pub fn start_with_shared_memory(sinks: &[&str]) -> Server {
+        let mut server = Server::prepare_with(sinks);
+        server.shares_memory = true;
         server.run();
         server
     }
@@ -103,6 +114,7 @@ impl Server {
                 "--exit-idle-time=-1",
             ])
             .args(["--realtime=no", "--high-priority=no"])
+            .arg(format!("--disable-shm={}", !self.shares_memory))
             .arg(format!(
                 "--log-target=file:{}",
                 self.dir.join("pa.log").display()
