@@ -23,6 +23,11 @@ use lanradio_wire::at_port;
 /// The timeout for establishing a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// The failure to establish a connection. Its type tells it from the failures that come later.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub(super) struct ConnectError(std::io::Error);
+
 /// The two ends of a connection. It serves ureq as both resolver and connector.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Route {
@@ -89,7 +94,8 @@ impl Connector for Route {
     ) -> Result<Option<Connection>, ureq::Error> {
         let config = details.config;
         let buffers = LazyBuffers::new(config.input_buffer_size(), config.output_buffer_size());
-        let stream = Route::connect(self)?;
+        let stream =
+            Route::connect(self).map_err(|error| ureq::Error::Other(ConnectError(error).into()))?;
         Ok(Some(Connection { stream, buffers }))
     }
 }

@@ -14,7 +14,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::api::code::ErrorCode;
 use crate::base::key::passphrase::Passphrase;
-use connection::Route;
+use connection::{ConnectError, Route};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{random, thread};
@@ -93,6 +93,8 @@ pub enum FetchError {
         path: String,
         /// The cause.
         why: String,
+        /// How far the request got.
+        stage: Stage,
     },
     /// The server answered with an error status.
     #[error("{addr} refused the request for {path}: {why} (HTTP {status})")]
@@ -118,6 +120,15 @@ pub enum FetchError {
         /// The limit.
         limit_bytes: usize,
     },
+}
+
+/// How far a failed request got.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Stage {
+    /// No connection was made.
+    Connecting,
+    /// The server accepted the connection.
+    Connected,
 }
 
 impl FetchError {
@@ -257,7 +268,7 @@ pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, Fe
     };
     let text = exchange(Some(home), &job, None, u32::MAX)?;
     u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
-        .map_err(|_| job.failed("the response is not a valid nonce".into()))
+        .map_err(|_| job.failed_at(Stage::Connected, "the response is not a valid nonce".into()))
 }
 
 impl Job {
@@ -276,11 +287,17 @@ impl Job {
         }
     }
 
+    /// The error for a request that was not made.
     pub(crate) fn failed(&self, why: String) -> FetchError {
+        self.failed_at(Stage::Connecting, why)
+    }
+
+    pub(crate) fn failed_at(&self, stage: Stage, why: String) -> FetchError {
         FetchError::Failed {
             addr: self.addr,
             path: self.path.clone(),
             why,
+            stage,
         }
     }
 }
@@ -291,7 +308,7 @@ fn exchange(
     signed: Option<(String, Signed)>,
     bytes_per_second: u32,
 ) -> Result<Vec<u8>, FetchError> {
-    let failed = |why| job.failed(why);
+    let failed = |why| job.failed_at(Stage::Connected, why);
     let (target, signed) = signed.unzip();
     let config = ureq::Agent::config_builder()
         .timeout_global(Some(job.timeout))
@@ -314,7 +331,10 @@ fn exchange(
         None => agent.get(&url).header("connection", "close").call(),
         Some(body) => agent.post(&url).header("connection", "close").send(body),
     };
-    let mut response = response.map_err(|error| failed(describe(error)))?;
+    let mut response = response.map_err(|error| match error {
+        ureq::Error::Other(error) if error.is::<ConnectError>() => job.failed(error.to_string()),
+        error => failed(describe(error)),
+    })?;
     let status = response.status().as_u16();
     if status != 200 {
         let mut text = String::new();
@@ -347,7 +367,7 @@ fn read_body(
         let mut chunk = reader.by_ref().take(CHUNK_BYTES);
         let read = chunk
             .read_to_end(&mut bytes)
-            .map_err(|error| job.failed(describe(error.into())))?;
+            .map_err(|error| job.failed_at(Stage::Connected, describe(error.into())))?;
         if read == 0 {
             return Ok(bytes);
         }

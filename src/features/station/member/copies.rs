@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::stall::{StallCause, StallDetector, StalledCopy};
 use super::{Member, Output};
 use crate::features::station::answers::PIECE_BYTES;
-use crate::network::http_client::{FetchError, Fetched, Job};
+use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::reporting::notice::Notice;
 use lanradio_core::station::Frames;
 use lanradio_core::station::node::{Fetch, ProposalFormat};
@@ -29,8 +30,9 @@ const REFUSALS_BEFORE_WARNING: u32 = 3;
 #[derive(Default)]
 pub(super) struct Copies {
     /// The requests in flight, by the key of their job.
-    pending: BTreeMap<u64, Purpose>,
+    pending: BTreeMap<u64, (Purpose, SocketAddr)>,
     next_key: u64,
+    stalls: StallDetector,
     /// The frames held and the length that the last `replica` event gave for each encoding.
     reported: BTreeMap<TrackId, (u64, Option<u64>)>,
     reported_full: bool,
@@ -59,7 +61,7 @@ enum Purpose {
 impl Member {
     /// Handles the result of an [`Output::Fetch`].
     pub(crate) fn handle_fetched(&mut self, fetched: Fetched, now: Instant) {
-        let Some(purpose) = self.copies.pending.remove(&fetched.key) else {
+        let Some((purpose, from)) = self.copies.pending.remove(&fetched.key) else {
             return;
         };
         if let Err(error) = &fetched.result {
@@ -68,20 +70,45 @@ impl Member {
             }
             self.detail(error.to_string());
         }
+        if let (Purpose::Plan(_) | Purpose::Frames(_), Err(FetchError::Failed { stage, .. })) =
+            (purpose, &fetched.result)
+        {
+            let cause = match stage {
+                Stage::Connecting => StallCause::NoConnection,
+                Stage::Connected => StallCause::NoProgress,
+            };
+            self.copies.stalls.handle_failure(from, cause, now);
+        }
         match (purpose, fetched.result) {
             (Purpose::Plan(digest), Ok(bytes)) => {
+                self.copies.stalls.handle_plan(from);
                 if let Err(error) = self.engine.handle_plan(digest, &bytes, now) {
                     self.detail(error.to_string());
                 }
             }
             (Purpose::Plan(_), Err(_)) => {}
             (Purpose::Frames(track), result) => {
-                let has_new_frames = result.is_ok_and(|bytes| self.keep_blocks(track, &bytes));
+                let bytes = result.unwrap_or_default();
+                let has_new_frames = self.keep_blocks(track, &bytes);
+                if has_new_frames {
+                    self.copies.stalls.handle_growth();
+                } else if !bytes.is_empty() && !self.frames.is_full() {
+                    // The link is so slow that the frames were on air before they arrived.
+                    let cause = StallCause::NoProgress;
+                    self.copies.stalls.handle_failure(from, cause, now);
+                }
                 self.engine.handle_frames(has_new_frames, now);
             }
             (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
             (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
         }
+    }
+
+    /// For how long this node has been requesting music without any copy growing. `None` if it need not hold the music.
+    pub(crate) fn stalled_copy(&self, now: Instant) -> Option<StalledCopy> {
+        let node = self.engine.node();
+        let needs_music = node.config().standby || node.term().is_some();
+        self.copies.stalls.stalled_copy(now).filter(|_| needs_music)
     }
 
     pub(super) fn fetch(&mut self, fetch: Fetch) {
@@ -121,7 +148,7 @@ impl Member {
     fn request(&mut self, purpose: Purpose, addr: SocketAddr, path: String, body: Option<Vec<u8>>) {
         self.copies.next_key += 1;
         let key = self.copies.next_key;
-        self.copies.pending.insert(key, purpose);
+        self.copies.pending.insert(key, (purpose, addr));
         self.emit(Output::Fetch(Job {
             key,
             addr,

@@ -10,6 +10,7 @@ mod memory;
 mod multicast_health;
 mod on_air;
 mod requests;
+pub(crate) mod stall;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

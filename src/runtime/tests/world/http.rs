@@ -12,7 +12,7 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::Id;
 use super::host::{Host, Input};
-use crate::network::http_client::{FetchError, Fetched, Job};
+use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::runtime::services::Purpose;
 use crate::server::web::service::HttpService;
 use lanradio_sys::wait::{Waiter, Waker};
@@ -107,7 +107,11 @@ impl Exchange {
         let job = &self.job;
         let deadline = *self.deadline.get_or_insert(now + job.timeout);
         if now >= deadline {
-            return Some(Err(job.failed("timed out".into())));
+            let stage = match self.response {
+                Some(_) => Stage::Connected,
+                None => Stage::Connecting,
+            };
+            return Some(Err(job.failed_at(stage, "timed out".into())));
         }
         if now + job.timeout < deadline + client.fetch_delay {
             return None;

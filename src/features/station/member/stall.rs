@@ -1,0 +1,142 @@
+//! Detection of copying that makes no progress.
+//!
+//! Only requests that fail, or that bring nothing but frames which have already been on air, count. A holder that has nothing new yet
+//! answers with an empty body, and that is no stall.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lanradio_wire::time::Instant;
+
+/// A stall is over if no request has failed for this long, since nothing is waiting to be copied then. It exceeds every pause between
+/// two attempts.
+const OVER_AFTER: Duration = Duration::from_secs(10);
+
+/// Copying that makes no progress.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct StalledCopy {
+    /// For how long no copy has grown.
+    pub(crate) duration: Duration,
+    /// The node API that failed last.
+    pub(crate) from: SocketAddr,
+    pub(crate) cause: StallCause,
+}
+
+/// Why a copy does not grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StallCause {
+    /// No connection could be made, as behind a firewall.
+    NoConnection,
+    /// A connection was made, but nothing arrived in time, as on a slow link.
+    NoProgress,
+}
+
+/// An unbroken series of failed requests.
+#[derive(Clone, Copy, Debug)]
+struct Series {
+    first_at: Instant,
+    last_at: Instant,
+    from: SocketAddr,
+    cause: StallCause,
+}
+
+/// Tracks the requests that have failed since a copy last grew.
+#[derive(Debug, Default)]
+pub(super) struct StallDetector {
+    series: Option<Series>,
+}
+
+impl StallDetector {
+    /// Records a request that has brought nothing.
+    pub(super) fn handle_failure(&mut self, from: SocketAddr, cause: StallCause, now: Instant) {
+        let before = self.current(now);
+        // A slow link also loses some attempts to connect, whereas a firewall blocks them all.
+        let has_connected = before
+            .is_some_and(|before| before.from == from && before.cause == StallCause::NoProgress);
+        self.series = Some(Series {
+            first_at: before.map_or(now, |before| before.first_at),
+            last_at: now,
+            from,
+            cause: if has_connected {
+                StallCause::NoProgress
+            } else {
+                cause
+            },
+        });
+    }
+
+    /// Records that a copy has grown.
+    pub(super) fn handle_growth(&mut self) {
+        self.series = None;
+    }
+
+    /// Records that a plan has arrived. That says nothing about the other nodes, whose frames may still be out of reach.
+    pub(super) fn handle_plan(&mut self, from: SocketAddr) {
+        self.series.take_if(|series| series.from == from);
+    }
+
+    pub(super) fn stalled_copy(&self, now: Instant) -> Option<StalledCopy> {
+        self.current(now).map(|series| StalledCopy {
+            duration: now.since(series.first_at),
+            from: series.from,
+            cause: series.cause,
+        })
+    }
+
+    fn current(&self, now: Instant) -> Option<Series> {
+        self.series
+            .filter(|series| now < series.last_at + OVER_AFTER)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::StallCause::{NoConnection, NoProgress};
+    use super::*;
+
+    fn at(seconds: u64) -> Instant {
+        Instant::from_micros(seconds * 1_000_000)
+    }
+
+    fn node(number: u8) -> SocketAddr {
+        SocketAddr::from(([10, 0, 0, number], 5007))
+    }
+
+    fn stall(detector: &StallDetector, seconds: u64) -> Option<(u64, StallCause)> {
+        let stalled = detector.stalled_copy(at(seconds))?;
+        Some((stalled.duration.as_secs(), stalled.cause))
+    }
+
+    #[test]
+    fn stall_lasts_from_the_first_failure_until_a_copy_grows_or_the_requests_cease() {
+        let mut detector = StallDetector::default();
+        for seconds in [1, 8, 15] {
+            detector.handle_failure(node(1), NoConnection, at(seconds));
+        }
+        assert_eq!(stall(&detector, 20), Some((19, NoConnection)));
+        assert_eq!(stall(&detector, 25), None);
+        detector.handle_failure(node(1), NoConnection, at(30));
+        assert_eq!(stall(&detector, 31), Some((1, NoConnection)));
+        detector.handle_growth();
+        assert_eq!(stall(&detector, 31), None);
+    }
+
+    #[test]
+    fn one_connection_rules_out_a_firewall() {
+        let mut detector = StallDetector::default();
+        for (seconds, cause) in [(1, NoConnection), (2, NoProgress), (3, NoConnection)] {
+            detector.handle_failure(node(1), cause, at(seconds));
+        }
+        assert_eq!(stall(&detector, 4), Some((3, NoProgress)));
+    }
+
+    #[test]
+    fn plan_ends_only_a_stall_of_the_same_node() {
+        let mut detector = StallDetector::default();
+        detector.handle_failure(node(1), NoConnection, at(1));
+        detector.handle_plan(node(2));
+        assert!(stall(&detector, 2).is_some());
+        detector.handle_plan(node(1));
+        assert_eq!(stall(&detector, 2), None);
+    }
+}
