@@ -45,7 +45,7 @@ impl Frame {
         let (song, number) = text.split_once('#')?;
         Some(Frame {
             song: song.into(),
-            number: number.parse().ok()?,
+            number: number.trim_end().parse().ok()?,
         })
     }
 }
@@ -70,6 +70,8 @@ struct Files {
     hanging: Option<PathBuf>,
     /// The encoders produce nothing.
     is_stalled: bool,
+    /// Shorter packets are padded to this size.
+    packet_bytes: usize,
     /// The number of the frame that every radio is about to broadcast.
     broadcast: u64,
     /// For each title, the settings of its latest encoder and the number of frames that all of its encoders have produced.
@@ -131,6 +133,11 @@ impl Disk {
     /// Holds up all encoders, as an overloaded computer does, or lets them continue.
     pub(super) fn set_stalled(&self, is_stalled: bool) {
         self.0.borrow_mut().files.is_stalled = is_stalled;
+    }
+
+    /// Pads the packets of all songs, so that they load a link as real ones do.
+    pub(super) fn set_packet_bytes(&self, bytes: usize) {
+        self.0.borrow_mut().files.packet_bytes = bytes;
     }
 
     pub(super) fn encoding_of(&self, title: &str) -> Encoding {
@@ -322,7 +329,9 @@ impl FakeEncoder {
                     self.waiting.extend([Encoded::Lost(why), Encoded::Read]);
                 }
                 Some((song, number, frames)) if number < frames => {
-                    let packet = [&[OPUS_20_MS], format!("{song}#{number}").as_bytes()].concat();
+                    let mut packet =
+                        [&[OPUS_20_MS], format!("{song}#{number}").as_bytes()].concat();
+                    packet.resize(packet.len().max(files.packet_bytes), b' ');
                     self.waiting.push_back(Encoded::Packet(packet.into()));
                     files.encoded.get_mut(&song).unwrap().1 += 1;
                     self.reading = Some((song, number + 1, frames));

@@ -23,6 +23,7 @@ mod resuming;
 mod seeking;
 mod simulation;
 mod site_library;
+mod slow_links;
 mod song_cache;
 mod status;
 mod storage;

@@ -1,5 +1,7 @@
 //! Plain rooms that sleep or are cut off while somebody stops the music.
 
+use std::time::Duration;
+
 use super::storage::Card;
 use super::world::WallClock;
 use super::*;
@@ -313,4 +315,42 @@ fn sender_on_the_same_laptop_does_not_end_the_hold() {
     assert_eq!(house.listen(3.0), [false; 3]);
     house.heal();
     assert_eq!(house.listen(UNITES_WITHIN_S), [false; 3]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn side_with_more_rooms_wins_behind_an_access_point() {
+    for round in 0..24 {
+        let building_pauses = round % 2 == 0;
+        // Rooms without a copy confirm no heartbeats, so only the leaders' claims count them.
+        let standby = round / 2 % 2 == 0;
+        let mut world = World::new();
+        world.network.dtim = Some(Duration::from_micros(102_400) * (1 + round / 4 % 3));
+        world.disk.put("a", 4);
+        let sender = world.send("laptop", &["a"], &looped());
+        let rooms =
+            ["hall", "kitchen"].map(|name| world.listen(name, &Flags { standby, ..flags() }));
+        let attic = world.listen("attic", &flags());
+        world.run(8.0);
+        world.set_cut_off(attic, true);
+        world.run(3.0);
+        world.change(if building_pauses { sender } else { attic }, Change::Pause);
+        world.run(12.0 + f64::from(round) * 0.037);
+        for room in rooms {
+            world[room].output().audible = 0;
+        }
+        world.set_cut_off(attic, false);
+        world.run(4.0);
+        for id in [sender, attic] {
+            assert_eq!(world.queue(id)["paused"], building_pauses, "round {round}");
+        }
+        for room in rooms {
+            let audible = world[room].output().audible;
+            let expected = if building_pauses { 0..1 } else { 198..203 };
+            assert!(
+                expected.contains(&audible),
+                "round {round}: {audible} frames"
+            );
+        }
+    }
 }

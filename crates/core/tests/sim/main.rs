@@ -11,6 +11,7 @@
 //! * `skips`: the quick cut, and takeovers right after it
 //! * `repair`: a table of packet loss and the gaps that remain after repair
 //! * `networks`: multicast that is missing, lossy, bursty or one-way
+//! * `links`: links with a rate and a queue
 //! * `commands`: user commands on the queue; `interruptions`: live sound, announcements, the fallback
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
@@ -33,6 +34,7 @@ mod flaws;
 mod forged;
 mod interruptions;
 mod keyed;
+mod links;
 mod lists;
 mod model;
 mod networks;

@@ -3,13 +3,17 @@
 use lanradio_wire::command::Change;
 
 use crate::commands::sounds;
+use crate::scale::seeds;
 use crate::simulator::faults::Fault;
+use crate::simulator::multicast::Multicast;
 use crate::simulator::world::{Feed, World};
 
 const SECOND: u64 = 1_000_000;
 /// All partitions of three hosts, as each host's part.
 const PARTITIONS: [[u8; 3]; 5] = [[0, 0, 0], [1, 0, 0], [0, 1, 0], [0, 0, 1], [1, 2, 3]];
 const SEQUENCES: u64 = 5 * 5 * 5;
+/// The interval of an access point's beacons. It holds multicast back for up to DTIM such intervals.
+const BEACON_US: u64 = 102_400;
 
 /// Runs the sequence that the seed selects, with a quorum of two.
 pub(crate) fn with_quorum(world: &mut World) {
@@ -69,7 +73,15 @@ fn check_sides(world: &mut World, parts: [u8; 3], is_paused: bool) {
     }
 }
 
-fn enumerate(run: fn(&mut World)) {
+/// Holds back the multicast of the first `hosts` hosts, as an access point does.
+fn set_dtim(world: &mut World, hosts: usize, dtim: u64) {
+    for host in 0..hosts {
+        let multicast = Multicast::Bursty(dtim * BEACON_US);
+        world.multicast.insert(host, multicast);
+    }
+}
+
+fn enumerate(run: impl Fn(&mut World)) {
     for seed in 0..SEQUENCES {
         let mut world = World::new(seed);
         run(&mut world);
@@ -87,4 +99,42 @@ fn acknowledged_command_survives_any_three_partitions_with_a_quorum() {
 #[ignore = "slow"]
 fn each_side_agrees_after_any_three_partitions_without_a_quorum() {
     enumerate(run_sequence);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_side_agrees_after_any_three_partitions_behind_an_access_point() {
+    enumerate(|world| {
+        set_dtim(world, 3, 1 + world.seed % 3);
+        run_sequence(world);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn returning_room_does_not_overrule_the_building_behind_an_access_point() {
+    for seed in seeds(48, 480) {
+        let mut world = World::new(seed);
+        set_dtim(&mut world, 4, 1 + seed % 3);
+        let building_pauses = seed / 3 % 2 == 0;
+        // With short songs, the side that plays has the newer plan.
+        world.add_sender(&Feed::of(&[200; 12]));
+        for _ in 0..3 {
+            world.add_listener(true);
+        }
+        world.run_for(8 * SECOND);
+        world.strike(&Fault::Partition(vec![0, 0, 0, 1]));
+        world.run_for(3 * SECOND);
+        let pauser = if building_pauses { 0 } else { 3 };
+        world.ask(pauser, Change::Pause).unwrap();
+        let apart_us = 10 * SECOND + world.random(5 * SECOND);
+        world.run_for(apart_us);
+        world.strike(&Fault::Heal);
+        world.run_for(4 * SECOND);
+        assert_eq!(world.leaders(), [0], "{}", world.told());
+        for host in &world.hosts {
+            let is_paused = host.engine.node().plan().queue().is_paused();
+            assert_eq!(is_paused, building_pauses, "{}", world.told());
+        }
+    }
 }

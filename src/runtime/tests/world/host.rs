@@ -234,6 +234,12 @@ impl Host {
         }
     }
 
+    /// Whether a datagram is for this computer.
+    pub(super) fn is_addressed(&self, sent: &Sent) -> bool {
+        let process = self.process.as_ref();
+        process.is_some_and(|process| process.services.session.system.channel_of(sent).is_some())
+    }
+
     /// Queues a datagram, if it is for this computer. As on a real one, media wakes the process only while it is urgent.
     pub(super) fn receive(&mut self, sent: &Sent, arrived: Instant) {
         let Some(Process { services, .. }) = &mut self.process else {

@@ -12,6 +12,7 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::Id;
 use super::host::{Host, Input};
+use super::links::{self, Links, Step};
 use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::runtime::services::Purpose;
 use crate::server::web::service::HttpService;
@@ -24,6 +25,8 @@ pub(super) type Response = Pin<Box<dyn Future<Output = (u16, Vec<u8>)>>>;
 pub(super) struct Http {
     /// The requests of each client and purpose, which run one after the other.
     lanes: BTreeMap<(Id, Purpose), VecDeque<Exchange>>,
+    /// The bytes in the bodies of the responses that each server has sent.
+    response_bytes: BTreeMap<SocketAddr, u64>,
     /// The routes set timers, which never fire because nothing drives this runtime.
     runtime: Runtime,
     /// The servers need a waker, though nobody waits for it.
@@ -36,12 +39,17 @@ struct Exchange {
     deadline: Option<Instant>,
     /// `None` until the request has reached its server.
     response: Option<Response>,
+    /// The status and the body, once the server has answered.
+    answer: Option<(u16, Vec<u8>)>,
+    /// The connection, if it runs over a limited link.
+    connection: Option<links::Exchange>,
 }
 
 impl Http {
     pub(super) fn new() -> Http {
         Http {
             lanes: BTreeMap::new(),
+            response_bytes: BTreeMap::new(),
             runtime: Builder::new_current_thread().enable_time().build().unwrap(),
             waiter: Waiter::new().unwrap(),
         }
@@ -59,11 +67,13 @@ impl Http {
                 job,
                 deadline: None,
                 response: None,
+                answer: None,
+                connection: None,
             });
     }
 
     /// Lets the first request of each lane make progress, and delivers the results.
-    pub(super) fn advance(&mut self, hosts: &mut [Host], now: Instant) {
+    pub(super) fn advance(&mut self, hosts: &mut [Host], links: &mut Links, now: Instant) {
         if self.lanes.is_empty() {
             return;
         }
@@ -71,9 +81,12 @@ impl Http {
         self.lanes.retain(|(client, purpose), lane| {
             while let Some(result) = lane
                 .front_mut()
-                .and_then(|first| first.poll(&hosts[client.0], hosts, now))
+                .and_then(|first| first.poll(*client, hosts, links, now))
             {
-                let key = lane.pop_front().unwrap().job.key;
+                let Exchange { job, answer, .. } = lane.pop_front().unwrap();
+                let bytes = answer.map_or(0, |(_, body)| body.len() as u64);
+                *self.response_bytes.entry(job.addr).or_default() += bytes;
+                let key = job.key;
                 hosts[client.0].deliver(Input::Fetched(*purpose, Fetched { key, result }));
             }
             !lane.is_empty() && hosts[client.0].is_running()
@@ -90,21 +103,25 @@ impl Http {
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        self.lanes
-            .values()
-            .filter_map(|lane| lane.front()?.deadline)
-            .min()
+        let first = self.lanes.values().filter_map(VecDeque::front);
+        first.filter_map(Exchange::poll_timeout).min()
+    }
+
+    pub(super) fn response_bytes(&self, server: SocketAddr) -> u64 {
+        self.response_bytes.get(&server).copied().unwrap_or(0)
     }
 }
 
 impl Exchange {
     fn poll(
         &mut self,
-        client: &Host,
+        id: Id,
         hosts: &[Host],
+        links: &mut Links,
         now: Instant,
     ) -> Option<Result<Vec<u8>, FetchError>> {
         let job = &self.job;
+        let client = &hosts[id.0];
         let deadline = *self.deadline.get_or_insert(now + job.timeout);
         if now >= deadline {
             let stage = match self.response {
@@ -116,24 +133,52 @@ impl Exchange {
         if now + job.timeout < deadline + client.fetch_delay {
             return None;
         }
-        let server = hosts.iter().find(|host| host.addr == job.addr);
-        let server = server.filter(|server| server.network == client.network)?;
-        let Some(service) = server.http() else {
+        let server = hosts.iter().position(|host| host.addr == job.addr);
+        let server = server.filter(|server| hosts[*server].network == client.network)?;
+        let Some(service) = hosts[server].http() else {
             return Some(Err(job.failed("connection refused".into())));
         };
-        let response = self.response.get_or_insert_with(|| {
-            respond(
-                service,
-                (client.addr, job.addr),
-                &job.path,
-                job.body.clone(),
-            )
-        });
-        match poll_once(response) {
-            Poll::Pending => None,
-            Poll::Ready((200, body)) => Some(Ok(body)),
-            Poll::Ready((status, body)) => Some(Err(job.refused(status, &body))),
+        if links.are_limited([id.0, server]) {
+            let new = || links::Exchange::new(id.0, server, now.as_micros());
+            let connection = self.connection.get_or_insert_with(new);
+            connection.advance(links, now.as_micros());
+            if connection.step < Step::Serving {
+                return None;
+            }
         }
+        if self.answer.is_none() {
+            let new = || {
+                respond(
+                    service,
+                    (client.addr, job.addr),
+                    &job.path,
+                    job.body.clone(),
+                )
+            };
+            let Poll::Ready(answer) = poll_once(self.response.get_or_insert_with(new)) else {
+                return None;
+            };
+            self.answer = Some(answer);
+        }
+        let (status, body) = self.answer.as_ref()?;
+        match (&mut self.connection, status) {
+            (Some(connection), _) if connection.step == Step::Serving => {
+                connection.respond(body.len() as u64, now.as_micros());
+                None
+            }
+            (Some(connection), _) if connection.step < Step::Done => None,
+            (_, 200) => Some(Ok(body.clone())),
+            _ => Some(Err(job.refused(*status, body))),
+        }
+    }
+
+    fn poll_timeout(&self) -> Option<Instant> {
+        let segment = self
+            .connection
+            .as_ref()
+            .and_then(links::Exchange::poll_timeout);
+        let segment = segment.map(Instant::from_micros);
+        self.deadline.into_iter().chain(segment).min()
     }
 }
 

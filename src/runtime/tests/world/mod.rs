@@ -5,6 +5,9 @@
 
 mod host;
 mod http;
+#[path = "../../../../crates/core/tests/sim/simulator/links.rs"]
+mod links;
+mod network;
 mod speaker;
 mod system;
 
@@ -27,7 +30,7 @@ pub(super) use host::Host;
 use host::Input;
 use lanradio_core::station::random::Random;
 use lanradio_wire::time::Instant;
-use system::Sent;
+pub(super) use links::{Direction, Link};
 pub(super) use system::{EPOCH_US, Ether, WallClock};
 
 const LATENCY: Duration = Duration::from_millis(1);
@@ -45,6 +48,7 @@ pub(super) struct World {
     pub(super) offers: Offers,
     pub(super) now: Instant,
     pub(super) random: Random,
+    pub(super) network: network::Network,
     hosts: Vec<Host>,
     ether: Rc<Ether>,
     http: http::Http,
@@ -58,6 +62,7 @@ impl World {
             offers: Offers::default(),
             now,
             random: Random::new(1),
+            network: Default::default(),
             hosts: Vec::new(),
             ether: Rc::new(Ether::new(now)),
             http: http::Http::new(),
@@ -94,6 +99,22 @@ impl World {
     /// Pulls a computer's network cable, or plugs it in again.
     pub(super) fn set_cut_off(&mut self, id: Id, is_cut_off: bool) {
         self[id].network = if is_cut_off { usize::MAX - id.0 } else { 0 };
+    }
+
+    /// Gives one of a computer's links a rate and a queue.
+    pub(super) fn limit(&mut self, id: Id, direction: Direction, link: Link) {
+        self.network.links.limit(id.0, direction, link);
+    }
+
+    /// Starts another program's transfer, which fills a limited link of a computer.
+    pub(super) fn download(&mut self, id: Id, direction: Direction, length: Duration) {
+        let [now, until] = [self.now, self.now + length].map(Instant::as_micros);
+        self.network.links.download(id.0, direction, now, until);
+    }
+
+    /// The bytes in the bodies of all responses that a computer has sent to other nodes, whether or not they arrived.
+    pub(super) fn response_bytes(&self, id: Id) -> u64 {
+        self.http.response_bytes(self[id].addr)
     }
 
     pub(super) fn run(&mut self, seconds: f64) {
@@ -189,22 +210,25 @@ impl World {
 
     /// Gives a turn to every process that has input or a deadline, and advances to the next such time.
     fn step(&mut self, latest: Instant) {
+        self.network.advance(&mut self.hosts, self.now);
         for id in self.ids() {
             if self[id].wakes_at().is_some_and(|at| at <= self.now) {
                 self[id].turn();
                 self.finish_turn(id);
             }
         }
-        self.http.advance(&mut self.hosts, self.now);
+        self.http
+            .advance(&mut self.hosts, &mut self.network.links, self.now);
         self.disk.work(self.now);
         for sent in self.ether.take_sent() {
-            self.deliver(&sent);
+            self.network.send(sent, &mut self.hosts, self.now);
         }
         let wakes = self
             .hosts
             .iter()
             .filter_map(Host::wakes_at)
-            .chain(self.http.poll_timeout());
+            .chain(self.http.poll_timeout())
+            .chain(self.network.poll_timeout());
         self.now = wakes.fold(latest, Instant::min).max(self.now + LATENCY);
         self.ether.set_now(self.now);
     }
@@ -212,16 +236,6 @@ impl World {
     fn finish_turn(&mut self, id: Id) {
         for (purpose, job) in std::mem::take(&mut self[id].fetches) {
             self.http.submit(id, purpose, job);
-        }
-    }
-
-    fn deliver(&mut self, sent: &Sent) {
-        let sender = self.hosts.iter().find(|host| host.addr == sent.from);
-        let network = sender.unwrap().network;
-        for host in &mut self.hosts {
-            if host.network == network && host.addr != sent.from {
-                host.receive(sent, self.now + LATENCY);
-            }
         }
     }
 }

@@ -48,7 +48,18 @@ pub(super) struct Sent {
     /// The group of its sender.
     group: SocketAddr,
     route: Route,
-    bytes: Rc<[u8]>,
+    pub(super) bytes: Rc<[u8]>,
+}
+
+impl Sent {
+    /// Whether it goes out by multicast or broadcast.
+    pub(super) fn is_for_all(&self) -> bool {
+        match self.route {
+            Route::Media | Route::Rtcp | Route::Control | Route::Broadcast => true,
+            Route::To(to) => to.ip().is_multicast(),
+            Route::Aside(_) | Route::Host(_) => false,
+        }
+    }
 }
 
 impl Ether {

@@ -1,7 +1,7 @@
 //! The parts of a simulated run, and the invariants that every run checks.
 //!
 //! * `world`: hosts and clocks. A seed repeats a run byte for byte
-//! * `network`, `errands`: datagrams and HTTP requests between hosts
+//! * `network`, `errands`: datagrams and HTTP requests between hosts; `links`: the rates and queues that they share
 //! * `excuses`: the violations that are tolerated, and how often
 //! * `faults`: failures of machines and links; `adversary`: deliberate attacks
 //! * `host`: one machine, with its node, its player and its frames; `source`: its files and its encoder
@@ -18,6 +18,7 @@ pub(crate) mod faults;
 pub(crate) mod hearing;
 pub(crate) mod holders;
 pub(crate) mod host;
+pub(crate) mod links;
 pub(crate) mod liveness;
 pub(crate) mod multicast;
 pub(crate) mod network;

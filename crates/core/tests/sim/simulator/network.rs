@@ -6,7 +6,11 @@ use std::net::SocketAddr;
 use lanradio_wire::control::Message;
 
 use crate::simulator::host::Host;
+use crate::simulator::links::Direction;
 use crate::simulator::world::{Channel, Packet, What, World};
+
+/// The size of a packet at the default bitrate. A payload here has only 12 bytes, but takes up this much of a link.
+pub(crate) const PACKET_BYTES: u64 = 320;
 
 /// What the network does to packets.
 #[derive(Clone, Debug)]
@@ -48,11 +52,14 @@ impl World {
 
     pub(crate) fn multicast(&mut self, from: usize, channel: Channel, bytes: &[u8]) {
         let bytes = &self.seal(from, channel, None, bytes);
+        let Some(left_us) = self.pass((from, Direction::Up), channel, bytes, self.now_us) else {
+            return;
+        };
         for to in 0..self.hosts.len() {
             if to != from
                 && let Some(delay_us) = self.multicast_delay_us(from, to)
             {
-                self.send_after(delay_us, (from, to), channel, bytes);
+                self.forward(left_us + delay_us, (from, to), channel, bytes);
             }
         }
     }
@@ -88,17 +95,57 @@ impl World {
     }
 
     pub(crate) fn send(&mut self, from: usize, to: usize, channel: Channel, bytes: &[u8]) {
-        self.send_after(0, (from, to), channel, bytes);
+        if let Some(left_us) = self.pass((from, Direction::Up), channel, bytes, self.now_us) {
+            self.forward(left_us, (from, to), channel, bytes);
+        }
     }
 
-    fn send_after(
+    /// Starts another program's transfer, which fills a limited link of `host` for `us`.
+    pub(crate) fn download(&mut self, host: usize, direction: Direction, us: u64) {
+        self.links
+            .download(host, direction, self.now_us, self.now_us + us);
+        self.advance_downloads();
+    }
+
+    pub(crate) fn advance_downloads(&mut self) {
+        self.links.advance(self.now_us);
+        if let Some(at_us) = self.links.poll_timeout() {
+            self.at(at_us, What::Downloads);
+        }
+    }
+
+    /// Queues a datagram on one link. Returns when it has passed, or `None` if it is dropped.
+    fn pass(
         &mut self,
-        delay_us: u64,
+        link: (usize, Direction),
+        channel: Channel,
+        bytes: &[u8],
+        at_us: u64,
+    ) -> Option<u64> {
+        if !self.links.are_limited([link.0; 2]) {
+            return Some(at_us);
+        }
+        let has_music = channel == Channel::Media
+            || matches!(
+                Message::parse(bytes),
+                Ok(Message::Frame(_) | Message::Repair(_))
+            );
+        let size = bytes.len() as u64 + if has_music { PACKET_BYTES - 12 } else { 0 };
+        self.links.pass_datagram(link, size, at_us)
+    }
+
+    /// Takes a datagram that has left its sender's link at `left_us` to its recipient.
+    fn forward(
+        &mut self,
+        left_us: u64,
         (from, to): (usize, usize),
         channel: Channel,
         bytes: &[u8],
     ) {
         self.overheard(from, to, channel, bytes);
+        let Some(passed_us) = self.pass((to, Direction::Down), channel, bytes, left_us) else {
+            return;
+        };
         let (least, most) = self.network.delay_us;
         let copies = 1 + u64::from(self.random(1_000) < self.network.duplicate_permille);
         if self.network.bursts > 0 && self.random(10_000) < self.network.bursts {
@@ -111,7 +158,7 @@ impl World {
             .is_some_and(|until| self.now_us < *until);
         for _ in 0..copies {
             let lost = self.random(1_000) < self.network.loss_permille;
-            let arrived_us = self.now_us + delay_us + least + self.random(most - least + 1);
+            let arrived_us = passed_us + least + self.random(most - least + 1);
             if lost || deaf || !self.hears(from, to) {
                 continue;
             }

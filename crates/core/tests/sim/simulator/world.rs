@@ -17,6 +17,7 @@ use crate::simulator::checks::{Checks, Violation};
 use crate::simulator::errands::Errand;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::{GROUP, Host, LocalClock, config};
+use crate::simulator::links::Links;
 use crate::simulator::multicast::Multicast;
 use crate::simulator::network::Network;
 use crate::simulator::scheduler::Scheduler;
@@ -52,6 +53,7 @@ pub(crate) enum What {
     Proposal(Errand, ProposalFormat, Vec<u8>),
     Streamed(Errand, Streamed),
     Encode(Errand),
+    Downloads,
 }
 
 /// All hosts, the network between them, and the event queue.
@@ -59,6 +61,7 @@ pub(crate) struct World {
     pub(crate) now_us: u64,
     pub(crate) hosts: Vec<Host>,
     pub(crate) network: Network,
+    pub(crate) links: Links,
     pub(crate) scheduler: Scheduler,
     /// The key that all hosts share, if the station has a passphrase.
     pub(crate) key: Option<Key>,
@@ -136,6 +139,7 @@ impl World {
                 duplicate_permille: 0,
                 delay_us: (50, 400),
             },
+            links: Links::default(),
             scheduler: Scheduler::default(),
             checks: Checks::default(),
             key: None,
@@ -364,6 +368,7 @@ impl World {
             What::Proposal(errand, format, bytes) => self.propose(errand, format, &bytes),
             What::Streamed(errand, streamed) => self.stream(errand, &streamed),
             What::Encode(errand) => self.encode(errand),
+            What::Downloads => self.advance_downloads(),
         }
     }
 

@@ -1,0 +1,84 @@
+//! Links with a rate and a queue, which copies and downloads share with the music.
+
+use crate::scale::seeds;
+use crate::simulator::faults::Fault;
+use crate::simulator::host::Heard;
+use crate::simulator::links::{Direction, Link};
+use crate::simulator::world::{Feed, World};
+
+const SECOND: u64 = 1_000_000;
+
+/// The time by which a host's estimate of the station clock is ahead of the leader's, in µs.
+fn clock_error_us(world: &World, host: usize) -> i64 {
+    let shown = |host: usize| {
+        let host = &world.hosts[host];
+        let clock = host.engine.node().station_clock().unwrap();
+        clock.station_us(host.clock.local(world.now_us)) as i64
+    };
+    shown(host) - shown(world.leaders()[0])
+}
+
+fn assert_no_gap(world: &World, host: usize) {
+    let mut heard = world.hosts[host].heard.iter();
+    assert!(
+        heard.all(|heard| matches!(heard, Heard::Played(..))),
+        "{host} has a gap\n{}",
+        world.told()
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn clocks_stay_within_2_ms_through_ten_minutes_of_a_full_queue_on_any_link() {
+    for seed in seeds(2, 12) {
+        for host in [0, 1] {
+            for direction in [Direction::Up, Direction::Down] {
+                let mut world = World::new(seed);
+                world.add_sender(&Feed::of(&[33_000]));
+                let rooms = [(); 2].map(|()| world.add_listener(false));
+                world.links.limit(host, direction, Link::new(2_000, 170));
+                world.run_for(30 * SECOND);
+                world.download(host, direction, 600 * SECOND);
+                for second in 0..620 {
+                    world.run_for(SECOND);
+                    for error_us in rooms.map(|room| clock_error_us(&world, room)) {
+                        assert!(
+                            error_us.abs() <= 2_000,
+                            "{error_us} us after {second} s on {direction:?} of {host}"
+                        );
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn rooms_with_half_a_megabit_each_take_over_without_a_gap() {
+    for seed in seeds(24, 240) {
+        let mut world = World::new(seed);
+        let sender = world.add_sender(&Feed::of(&[1_500, 6_000]));
+        world.run_for(2 * SECOND);
+        let standbys = 1 + world.random(5);
+        let queue_ms = world.pick(&[100, 400]);
+        let rooms = Vec::from_iter((0..=standbys).map(|n| world.add_listener(n < standbys)));
+        if world.random(2) == 0 {
+            let link = Link::new(500 * standbys, queue_ms);
+            world.links.limit(sender, Direction::Up, link);
+        } else {
+            for room in &rooms {
+                let link = Link::new(500, queue_ms);
+                world.links.limit(*room, Direction::Down, link);
+            }
+        }
+        world.run_for(25 * SECOND);
+        assert_eq!(world.leaders(), [sender], "{}", world.told());
+        world.strike(&Fault::Crash(sender));
+        world.run_for(10 * SECOND);
+        for room in rooms {
+            assert_no_gap(&world, room);
+        }
+        assert!(world.violations.is_empty(), "{}", world.told());
+    }
+}
