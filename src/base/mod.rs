@@ -12,6 +12,7 @@ pub mod event_loop;
 pub mod events;
 pub mod key;
 pub(crate) mod settings_text;
+pub(crate) mod stall_timer;
 pub(crate) mod storage;
 pub(crate) mod unsaved;
 pub(crate) mod version;

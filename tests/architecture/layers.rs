@@ -19,6 +19,7 @@ const ORDER: &[Folder] = &[
             "version",
             "atomic_file",
             "unsaved",
+            "stall_timer",
             "settings_text",
             "console",
             "debug",

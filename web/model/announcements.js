@@ -7,7 +7,7 @@ import { command } from './commands.js';
 import { fetchOnce, Refusal } from './node.js';
 import { post, postFile } from './requests.js';
 
-/** Long enough for a minute of video over a poor connection. */
+/** How long the node may take to answer, once it has the recording. */
 const UPLOAD_MS = 300000;
 
 /**

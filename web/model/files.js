@@ -5,8 +5,10 @@
 import { fetchOnce, Refusal } from './node.js';
 import { notify } from './store.js';
 
-/** Long enough for the largest backup, 64 MiB, at 1 Mbit/s. */
-const TRANSFER_MS = 600000;
+/** How long a transfer may make no progress. A slow computer takes a minute to encode a sound. */
+const STALL_MS = 120000;
+/** How long the browser has to save a download. */
+const SAVE_MS = 600000;
 
 /**
  * Resolves to the node's response, or throws an error that can be shown.
@@ -15,7 +17,7 @@ const TRANSFER_MS = 600000;
  */
 export async function upload(request) {
   try {
-    return await (await fetchOnce(request, { timeoutMs: TRANSFER_MS })).json();
+    return await (await fetchOnce(request, { timeoutMs: STALL_MS })).json();
   } catch (error) {
     throw error instanceof Refusal ? error : new Error('The file could not be sent. Choose it again.');
   }
@@ -30,10 +32,10 @@ export async function upload(request) {
 export async function download(request, name) {
   notify(`Downloading ${name}…`);
   try {
-    const file = await (await fetchOnce(request, { timeoutMs: TRANSFER_MS })).blob();
+    const file = await (await fetchOnce(request, { timeoutMs: STALL_MS })).blob();
     const href = URL.createObjectURL(file);
     Object.assign(document.createElement('a'), { href, download: name }).click();
-    setTimeout(URL.revokeObjectURL, TRANSFER_MS, href);
+    setTimeout(URL.revokeObjectURL, SAVE_MS, href);
     notify(`Downloaded ${name}`);
     return file;
   } catch (error) {

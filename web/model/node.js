@@ -19,6 +19,8 @@ import { state, update } from './store.js';
 export const PROBE_MS = 2000;
 /** How long any other request may take. A command takes up to 6 s during a takeover. */
 const TIMEOUT_MS = 10000;
+/** The lowest rate that counts as progress, as on the node: 2 kB/s. */
+const MIN_BYTES_PER_MS = 2;
 export const USUAL_PORT = 7777;
 
 /** A response with an error status. */
@@ -68,6 +70,7 @@ function textOf({ method, body, file }) {
 
 /**
  * Makes one request. Throws a `Refusal` for an error status, and any other error if the node does not answer.
+ * `timeoutMs` is how long the request may make no progress.
  * With `isCached`, the signature goes into a header, because a URL that is new each time would defeat the browser's cache.
  * @template {Route} R
  * @param {ApiRequest<R>} request
@@ -75,7 +78,9 @@ function textOf({ method, body, file }) {
  * @returns {Promise<Omit<Response, 'json'> & { json: () => Promise<ResponseOf<R>> }>}
  */
 export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCached = false } = {}) {
-  const signal = AbortSignal.timeout(timeoutMs);
+  // A browser does not report the progress of an upload, so it is the node that notices a stall.
+  const timer = stallTimer(timeoutMs, (request.file?.size ?? 0) / MIN_BYTES_PER_MS);
+  const { signal } = timer;
   const body = request.file ?? textOf(request);
   const send = async (isInHeader = false) => {
     const url = await urlOf(request, { node, signal });
@@ -90,10 +95,30 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   let response = await send(isCached && !isVisiting());
   // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
-  if (response.ok) return response;
+  if (response.ok) return response.body ? new Response(response.body.pipeThrough(timer.progress), response) : response;
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const { code, error } = (await response.json().catch(() => null)) ?? {};
   throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`));
+}
+
+/**
+ * A signal that aborts a request once no bytes have passed through `progress` for `timeoutMs`. The first bytes may take `uploadMs` longer.
+ * @param {number} timeoutMs
+ * @param {number} uploadMs
+ */
+function stallTimer(timeoutMs, uploadMs) {
+  const controller = new AbortController();
+  const abort = () => controller.abort(new DOMException('The request has stalled.', 'TimeoutError'));
+  let timer = setTimeout(abort, timeoutMs + uploadMs);
+  const progress = new TransformStream({
+    transform(chunk, output) {
+      clearTimeout(timer);
+      timer = setTimeout(abort, timeoutMs);
+      output.enqueue(chunk);
+    },
+    flush: () => clearTimeout(timer),
+  });
+  return { signal: controller.signal, progress };
 }
 
 /**

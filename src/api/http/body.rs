@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, BodyDataStream, Bytes};
 use axum::http::{HeaderMap, header};
 use futures_util::StreamExt;
 
@@ -10,6 +10,8 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
+use crate::base::stall_timer::StallTimer;
+use lanradio_sys::clock::Clock;
 use lanradio_sys::random;
 
 /// The largest body of a command.
@@ -23,16 +25,37 @@ const DRAIN_FACTOR: usize = 8;
 pub(crate) enum Unread {
     TooLong,
     Broken,
+    /// The client has stopped sending, or only trickles.
+    Stalled,
 }
 
-/// Reads a complete body of up to `limit_bytes`. A longer body is drained for a while, because a client that is still sending does not read
-/// the response.
-pub(crate) async fn read(body: Body, limit_bytes: usize) -> Result<Vec<u8>, Unread> {
+/// The next piece of a body; `None` at its end.
+pub(crate) async fn next_piece(
+    pieces: &mut BodyDataStream,
+    timer: &mut StallTimer,
+) -> Result<Option<Bytes>, Unread> {
+    let clock = Clock::new();
+    let began = clock.now();
+    let piece = tokio::time::timeout(timer.remaining(), pieces.next()).await;
+    let piece = piece.map_err(|_| Unread::Stalled)?;
+    let piece = piece.transpose().map_err(|_| Unread::Broken)?;
+    let bytes = piece.as_ref().map_or(0, Bytes::len);
+    timer.handle_progress(clock.now().since(began), bytes);
+    Ok(piece)
+}
+
+/// Reads a complete body of up to `limit_bytes`, unless it makes no progress for `idle`. A longer body is drained for a while, because a
+/// client that is still sending does not read the response.
+pub(crate) async fn read(
+    body: Body,
+    limit_bytes: usize,
+    idle: Duration,
+) -> Result<Vec<u8>, Unread> {
     let mut kept = Vec::new();
     let mut length = 0;
     let mut pieces = body.into_data_stream();
-    while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|_| Unread::Broken)?;
+    let mut timer = StallTimer::new(idle);
+    while let Some(piece) = next_piece(&mut pieces, &mut timer).await? {
         length += piece.len();
         if length <= limit_bytes {
             kept.extend_from_slice(&piece);
@@ -54,27 +77,17 @@ pub(crate) async fn json_body(
     body: Body,
     limit_bytes: usize,
 ) -> HttpResult<Vec<u8>> {
-    json_body_within(client.shared.limits.idle, headers, body, limit_bytes).await
-}
-
-/// Like [`json_body`], for a body that may take longer.
-pub(crate) async fn json_body_within(
-    timeout: Duration,
-    headers: &HeaderMap,
-    body: Body,
-    limit_bytes: usize,
-) -> HttpResult<Vec<u8>> {
     if is_form(headers) {
         let why = "commands must be JSON; send Content-Type: application/json, as curl --json does";
         return Err(RequestError::new(ErrorCode::UnsupportedMediaType, why));
     }
-    match tokio::time::timeout(timeout, read(body, limit_bytes)).await {
-        Ok(Ok(bytes)) => Ok(bytes),
-        Ok(Err(Unread::TooLong)) => Err(RequestError::new(
+    match read(body, limit_bytes, client.shared.limits.idle).await {
+        Ok(bytes) => Ok(bytes),
+        Err(Unread::TooLong) => Err(RequestError::new(
             ErrorCode::TooLarge,
             "the request body is too long for a command",
         )),
-        Ok(Err(Unread::Broken)) | Err(_) => Err(RequestError::Invalid(
+        Err(Unread::Broken | Unread::Stalled) => Err(RequestError::Invalid(
             "the request body is incomplete; send it again".into(),
         )),
     }

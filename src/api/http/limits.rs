@@ -25,7 +25,7 @@ pub struct Limits {
     pub uploads: usize,
     /// The timeout for receiving a request head.
     pub head: Duration,
-    /// The timeout for a client that reads nothing, and for a growing track that does not grow.
+    /// The timeout for a client that reads or sends nothing, and for a growing track that does not grow.
     pub idle: Duration,
     /// The timeout for the node's answer.
     pub answer: Duration,

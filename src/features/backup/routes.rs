@@ -1,7 +1,5 @@
 //! The routes that export and import a backup.
 
-use std::time::Duration;
-
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, Uri};
 use axum::routing::{get, post};
@@ -16,7 +14,7 @@ use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::check_query;
-use crate::api::http::body::{command_number, json_body_within};
+use crate::api::http::body::{command_number, json_body};
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content, json};
 use crate::api::request::Done;
@@ -33,9 +31,6 @@ pub(super) const EXPORT: Endpoint<(), String> =
 /// Restores a backup.
 pub(super) const IMPORT: Endpoint<serde_json::Value, Restored> =
     Endpoint::new(Form::Json, "/api/v1/site/import", Timeout::Upload);
-
-/// The timeout for receiving a backup, which allows for all of its sounds over slow Wi-Fi.
-const RECEIVE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Backups are handled one at a time, because each may take 100 MB of memory.
 static TURN: Semaphore = Semaphore::const_new(1);
@@ -102,7 +97,7 @@ async fn import(
     // This checks the client's rights before its file is read, and waits until a node that is starting knows its site.
     let has_timetable = sounds_of(&client).await?.is_some();
     let turn = take_turn().await?;
-    let bytes = json_body_within(RECEIVE_TIMEOUT, &headers, body, MAX_BACKUP_BYTES).await?;
+    let bytes = json_body(&client, &headers, body, MAX_BACKUP_BYTES).await?;
     let catalog = library.catalog();
     let read = move || -> HttpResult<_> {
         let mut backup =

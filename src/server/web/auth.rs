@@ -6,7 +6,6 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use axum::Extension;
 use axum::body::{Body, to_bytes};
@@ -47,8 +46,6 @@ const FILE_PATHS: [&str; 6] = [
     "/api/v1/schedule/holidays",
     "/api/v1/schedule/holidays/preview",
 ];
-/// The timeout for receiving such a file.
-const FILE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The access that a request is granted.
 #[derive(Clone, Copy)]
@@ -252,15 +249,12 @@ async fn with_signed_body(
         return Some(request);
     };
     let (head, body) = request.into_parts();
-    let (timeout, limit_bytes) = if FILE_PATHS.contains(&head.uri.path()) {
-        (FILE_TIMEOUT, MAX_SOUND_FILE_BYTES)
+    let limit_bytes = if FILE_PATHS.contains(&head.uri.path()) {
+        MAX_SOUND_FILE_BYTES
     } else {
-        (limits.idle, limits.body_bytes)
+        limits.body_bytes
     };
-    let bytes = tokio::time::timeout(timeout, body::read(body, limit_bytes))
-        .await
-        .ok()?
-        .ok()?;
+    let bytes = body::read(body, limit_bytes, limits.idle).await.ok()?;
     (blake3::hash(&bytes) == hash).then(|| Request::from_parts(head, bytes.into()))
 }
 

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::{BodyDataStream, Bytes};
+use axum::body::BodyDataStream;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
@@ -15,10 +15,11 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::spool::{Spool, SpoolError};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::http::body::check_upload;
+use crate::api::http::body::{Unread, check_upload, next_piece};
 use crate::api::http::client::RouteClient;
 use crate::api::http::limits::Limits;
 use crate::api::http::response::HttpResult;
+use crate::base::stall_timer::StallTimer;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
 
@@ -26,8 +27,6 @@ use lanradio_wire::clip;
 const PIECE_BYTES: usize = 256 << 10;
 /// The longest name that is kept. It serves as the title of a song that has none.
 const MAX_NAME_BYTES: usize = 256;
-/// The timeout for receiving a whole file.
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// How long, and for how many bytes, a refused upload is drained.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_BYTES: usize = 64 << 20;
@@ -61,14 +60,7 @@ impl RouteClient {
             file_bytes: self.shared.limits.file_bytes.min(max_bytes),
             ..self.shared.limits
         };
-        let file = tokio::time::timeout(UPLOAD_TIMEOUT, receive(pieces, length, limits)).await;
-        let file = file.unwrap_or_else(|_| {
-            Err(RequestError::new(
-                ErrorCode::RequestTimeout,
-                "the upload took too long; try again",
-            ))
-        })?;
-        Ok((file, permit))
+        Ok((receive(pieces, length, limits).await?, permit))
     }
 }
 
@@ -82,20 +74,19 @@ async fn receive(
     let mut spool = off_thread(move || Spool::new(length, max_bytes)).await?;
     let mut buffer = Vec::new();
     let mut is_empty = true;
+    let mut timer = StallTimer::new(limits.idle);
     loop {
-        let piece = tokio::time::timeout(limits.idle, pieces.next()).await;
-        let piece = match piece {
-            Ok(Some(Ok(piece))) => piece,
-            Ok(None) => Bytes::new(),
-            Ok(Some(Err(_))) => {
-                return Err(RequestError::Invalid(
-                    "the upload is incomplete; send the file again".into(),
-                ));
-            }
-            Err(_) => {
+        let piece = match next_piece(pieces, &mut timer).await {
+            Ok(piece) => piece.unwrap_or_default(),
+            Err(Unread::Stalled) => {
                 return Err(RequestError::new(
                     ErrorCode::RequestTimeout,
                     "timed out waiting for the rest of the file; send it again",
+                ));
+            }
+            Err(Unread::Broken | Unread::TooLong) => {
+                return Err(RequestError::Invalid(
+                    "the upload is incomplete; send the file again".into(),
                 ));
             }
         };

@@ -413,11 +413,11 @@ async fn rescan(
     body: Body,
 ) -> HttpResult {
     let limits = client.shared.limits;
-    let read = tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await;
+    let read = body::read(body, limits.body_bytes, limits.idle).await;
     let (arguments, bytes) = match read {
-        Ok(Ok(bytes)) if bytes.trim_ascii().is_empty() => (Some(Rescan::default()), bytes),
-        Ok(Ok(bytes)) => (serde_json::from_slice(&bytes).ok(), bytes),
-        _ => (None, Vec::new()),
+        Ok(bytes) if bytes.trim_ascii().is_empty() => (Some(Rescan::default()), bytes),
+        Ok(bytes) => (serde_json::from_slice(&bytes).ok(), bytes),
+        Err(_) => (None, Vec::new()),
     };
     check_request(&uri, &bytes, &[], fields_of::<Rescan>())?;
     let Some(Rescan { forget, computer }) = arguments else {

@@ -171,8 +171,8 @@ async fn dismiss(
 /// The body of a request that should have none. It counts as empty if it cannot be read.
 async fn unexpected(client: &RouteClient, given: Body) -> Vec<u8> {
     let limits = client.shared.limits;
-    let bytes = tokio::time::timeout(limits.idle, body::read(given, limits.body_bytes)).await;
-    bytes.ok().and_then(Result::ok).unwrap_or_default()
+    let bytes = body::read(given, limits.body_bytes, limits.idle).await;
+    bytes.unwrap_or_default()
 }
 
 /// `GET /plan/{digest}`.
@@ -197,23 +197,23 @@ async fn plan(
 /// `POST /queue` and `POST /programme`.
 async fn propose(client: RouteClient, format: ProposalFormat, body: Body) -> HttpResult {
     let limits = client.shared.limits;
-    let error = match tokio::time::timeout(limits.idle, body::read(body, limits.body_bytes)).await {
-        Ok(Ok(bytes)) => {
+    let error = match body::read(body, limits.body_bytes, limits.idle).await {
+        Ok(bytes) => {
             client.call(Propose { format, bytes }).await?;
             return Ok(json(&Accepted { accepted: true }));
         }
-        Ok(Err(Unread::TooLong)) => {
+        Err(Unread::TooLong) => {
             let most = limits.body_bytes;
             RequestError::new(
                 ErrorCode::TooLarge,
                 format!("the request body exceeds {most} bytes; send less per request"),
             )
         }
-        Ok(Err(Unread::Broken)) => RequestError::Invalid(
+        Err(Unread::Broken) => RequestError::Invalid(
             "the request body does not match its headers; send it with a correct content-length"
                 .into(),
         ),
-        Err(_) => RequestError::new(
+        Err(Unread::Stalled) => RequestError::new(
             ErrorCode::RequestTimeout,
             "timed out waiting for the request body; send all of it at once",
         ),

@@ -242,22 +242,22 @@ async fn receive(
     body: Body,
     limit_bytes: usize,
 ) -> HttpResult<Vec<u8>> {
-    let file = tokio::time::timeout(client.shared.limits.idle, read(body, limit_bytes)).await;
+    let file = read(body, limit_bytes, client.shared.limits.idle).await;
     check_upload(headers)?;
     match file {
-        Ok(Ok(file)) => {
+        Ok(file) => {
             // The node checks the edit too, but refusing here avoids parsing a guest's file.
             client.require_staff("only staff can change the timetable; sign in with the password, or run lanradio on a computer that sends or listens").await?;
             Ok(file)
         }
-        Ok(Err(Unread::TooLong)) => {
+        Err(Unread::TooLong) => {
             let most = limit_bytes >> 20;
             Err(RequestError::new(
                 ErrorCode::TooLarge,
                 format!("the file exceeds {most} MiB; split it"),
             ))
         }
-        Ok(Err(Unread::Broken)) | Err(_) => {
+        Err(Unread::Broken | Unread::Stalled) => {
             Err(invalid("the upload is incomplete; send the file again"))
         }
     }
