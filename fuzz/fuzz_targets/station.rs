@@ -249,7 +249,7 @@ impl World {
             10 => match bytes.byte()? % 3 {
                 0 => self.partner_lives = !self.partner_lives,
                 1 => self.subject.handle_contact(addr(1), STATION, self.now),
-                _ => self.subject.handle_frames(true, self.now),
+                _ => self.subject.handle_frames(true, None, self.now),
             },
             _ => {
                 let raw = bytes.some()?;
@@ -579,7 +579,7 @@ impl World {
                     }
                 }
                 Output::Fetch(Fetch::Frames { .. }) => {
-                    self.subject.handle_frames(false, now);
+                    self.subject.handle_frames(false, None, now);
                 }
                 _ => {}
             }

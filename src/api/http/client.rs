@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -60,6 +61,14 @@ impl RouteClient {
             Scope::Site => self.shared.limits.command,
         };
         self.node().call(request, self.from, timeout).await
+    }
+
+    /// Sends a request that the node answers with a transfer from another node. It has no deadline, because that transfer fails if it stalls.
+    pub(crate) async fn call_for_transfer<R: Request>(&self, request: R) -> HttpResult<R::Response>
+    where
+        AnyCall: From<Call<R>>,
+    {
+        self.node().call(request, self.from, Duration::MAX).await
     }
 
     /// Sends a request to the node, and renders its response as JSON.

@@ -16,11 +16,9 @@ use crate::features::station::publisher;
 use lanradio_core::station::Frames;
 use lanradio_core::station::plan::Origin;
 use lanradio_core::station::queue::MAX_ENTRIES;
+use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_wire::TrackId;
 use lanradio_wire::asset::{Asset, Joint};
-
-/// The most bytes of frames in one response: 16 s at 128 kbit/s.
-pub(crate) const PIECE_BYTES: usize = 256 << 10;
 
 pub(crate) fn programme(view: &NodeView<'_>) -> JsonList {
     listing::programme(view.engine.node())
@@ -113,6 +111,7 @@ pub(crate) fn frames(
         track,
         from,
         is_exact,
+        bytes,
     }: GetFrames,
 ) -> Result<FrameRun, RequestError> {
     let library = view.library;
@@ -126,7 +125,7 @@ pub(crate) fn frames(
         return Err(RequestError::NoSuchTrack(track));
     }
     let encoding = entry.map_or(track, |entry| entry.encoding);
-    let (bytes, next) = library.blocks(encoding, from, PIECE_BYTES);
+    let (bytes, next) = library.blocks(encoding, from, bytes.min(MAX_PIECE_BYTES));
     let length = entry.and_then(|entry| entry.frames());
     Ok(FrameRun {
         bytes,

@@ -120,6 +120,8 @@ pub struct GetFrames {
     pub from: u64,
     /// `track` names an encoding. Otherwise it may also name a song, which stands for its current encoding.
     pub is_exact: bool,
+    /// The approximate size of the response. The node has a limit of its own.
+    pub bytes: usize,
 }
 
 impl Request for GetFrames {

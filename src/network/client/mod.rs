@@ -202,7 +202,7 @@ impl Request {
     }
 }
 
-/// The timeouts of all requests that commands make.
+/// How long each request of a command may make no progress.
 fn duration(timeout: Timeout, recipient: Recipient) -> Duration {
     match (timeout, recipient) {
         (Timeout::Optional, _) => Duration::from_millis(500),
@@ -213,7 +213,7 @@ fn duration(timeout: Timeout, recipient: Recipient) -> Duration {
         // The node itself may take six seconds.
         (Timeout::Slow, _) => Duration::from_secs(8),
         (Timeout::List, _) => Duration::from_secs(60),
-        // This covers the transfer, and a slow computer may take a minute to encode a sound.
+        // A slow computer may take a minute to encode a sound.
         (Timeout::Upload, _) => Duration::from_secs(120),
     }
 }

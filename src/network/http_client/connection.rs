@@ -1,7 +1,8 @@
 //! TCP connections to other nodes, from the station's port range and on the right interface.
 //!
 //! ureq connects from an arbitrary port, for which a stateless firewall drops the response. It also takes its destination
-//! from a URL, which cannot name the interface of a link-local address. This module therefore supplies the connection.
+//! from a URL, which cannot name the interface of a link-local address, and its timeouts are deadlines for whole phases of a request. This
+//! module therefore supplies the connection.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -16,12 +17,11 @@ use ureq::unversioned::transport::{
 };
 
 use super::Home;
+use crate::base::stall_timer::StallTimer;
+use lanradio_sys::clock::Clock;
 use lanradio_sys::sockets::ports;
 use lanradio_sys::system::sockets::reuse_port_at_once;
 use lanradio_wire::at_port;
-
-/// The timeout for establishing a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The failure to establish a connection. Its type tells it from the failures that come later.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +36,9 @@ pub(super) struct Route {
     /// Selects the first local port to try. It varies between connections, so that one does not collide with the remains of the previous
     /// one.
     pub(super) port_seed: u64,
+    pub(super) connect_timeout: Duration,
+    /// How long the connection may make no progress.
+    pub(super) stall_timeout: Duration,
 }
 
 impl Route {
@@ -66,7 +69,7 @@ impl Route {
             reuse_port_at_once(&socket)?;
             socket.bind(&SockAddr::from(own))?;
         }
-        socket.connect_timeout(&SockAddr::from(self.to), CONNECT_TIMEOUT)?;
+        socket.connect_timeout(&SockAddr::from(self.to), self.connect_timeout)?;
         Ok(socket)
     }
 }
@@ -96,7 +99,11 @@ impl Connector for Route {
         let buffers = LazyBuffers::new(config.input_buffer_size(), config.output_buffer_size());
         let stream =
             Route::connect(self).map_err(|error| ureq::Error::Other(ConnectError(error).into()))?;
-        Ok(Some(Connection { stream, buffers }))
+        Ok(Some(Connection {
+            stream,
+            buffers,
+            timer: StallTimer::new(self.stall_timeout),
+        }))
     }
 }
 
@@ -105,6 +112,7 @@ impl Connector for Route {
 pub(super) struct Connection {
     stream: TcpStream,
     buffers: LazyBuffers,
+    timer: StallTimer,
 }
 
 impl Transport for Connection {
@@ -112,19 +120,23 @@ impl Transport for Connection {
         &mut self.buffers
     }
 
-    fn transmit_output(&mut self, amount: usize, timeout: NextTimeout) -> Result<(), ureq::Error> {
-        self.stream
-            .set_write_timeout(timeout.not_zero().map(|time| *time))?;
-        let output = &self.buffers.output()[..amount];
-        let written = self.stream.write_all(output);
-        written.map_err(|error| to_ureq_error(error, timeout))
+    fn transmit_output(&mut self, amount: usize, _: NextTimeout) -> Result<(), ureq::Error> {
+        let mut rest = &self.buffers.output()[..amount];
+        while !rest.is_empty() {
+            let written = timed(&mut self.timer, |timeout| {
+                self.stream.set_write_timeout(Some(timeout))?;
+                self.stream.write(rest)
+            })?;
+            rest = &rest[written..];
+        }
+        Ok(())
     }
 
-    fn await_input(&mut self, timeout: NextTimeout) -> Result<bool, ureq::Error> {
-        self.stream
-            .set_read_timeout(timeout.not_zero().map(|time| *time))?;
-        let read = self.stream.read(self.buffers.input_append_buf());
-        let amount = read.map_err(|error| to_ureq_error(error, timeout))?;
+    fn await_input(&mut self, _: NextTimeout) -> Result<bool, ureq::Error> {
+        let amount = timed(&mut self.timer, |timeout| {
+            self.stream.set_read_timeout(Some(timeout))?;
+            self.stream.read(self.buffers.input_append_buf())
+        })?;
         self.buffers.input_appended(amount);
         Ok(amount > 0)
     }
@@ -135,10 +147,27 @@ impl Transport for Connection {
     }
 }
 
-/// Converts an I/O error. On Unix, a socket timeout appears as `WouldBlock` ("temporarily unavailable").
-fn to_ureq_error(error: std::io::Error, timeout: NextTimeout) -> ureq::Error {
-    match error.kind() {
-        ErrorKind::WouldBlock | ErrorKind::TimedOut => ureq::Error::Timeout(timeout.reason),
-        _ => error.into(),
+/// Runs one read or write with the timeout that remains, and returns the number of bytes that it has transferred.
+fn timed(
+    timer: &mut StallTimer,
+    mut transfer: impl FnMut(Duration) -> std::io::Result<usize>,
+) -> Result<usize, ureq::Error> {
+    let clock = Clock::new();
+    while !timer.remaining().is_zero() {
+        let began = clock.now();
+        match transfer(timer.remaining()) {
+            Ok(bytes) => {
+                timer.handle_progress(clock.now().since(began), bytes);
+                return Ok(bytes);
+            }
+            // This process was suspended or got a signal, which is no fault of the peer.
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            // On Unix, a socket timeout appears as `WouldBlock` ("temporarily unavailable").
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
+                break;
+            }
+            Err(error) => return Err(error.into()),
+        }
     }
+    Err(ureq::Error::Timeout(ureq::Timeout::Global))
 }

@@ -1,12 +1,12 @@
 //! HTTP/1.1 client for copying from other nodes and submitting to them.
 //!
-//! Requests run one at a time on a thread of their own. Responses are limited in size and time, and are read at a limited
-//! rate so that the music on air has priority. A request that times out is still reported, so the caller knows that nothing
-//! is in flight.
+//! Requests run one at a time on a thread of their own. Responses are limited in size, and are read at a limited rate so that
+//! the music on air has priority. A request is given up only when it stalls. It is then still reported, so the caller knows that
+//! nothing is in flight.
 
 mod connection;
+mod exchange;
 
-use std::io::Read;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -14,11 +14,13 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::api::code::ErrorCode;
 use crate::base::key::passphrase::Passphrase;
-use connection::{ConnectError, Route};
+use connection::Route;
+use exchange::{Response, exchange};
+use lanradio_core::station::replication::Transfer;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{random, thread};
-use lanradio_wire::signature::{ANSWER_TAG, Signed, sign};
+use lanradio_wire::signature::sign;
 use lanradio_wire::time::Instant;
 
 /// The path at which a client gets the nonce for signing its requests.
@@ -26,16 +28,14 @@ pub(crate) const NONCE: &str = "/nonce";
 /// How long a server's nonce is reused. This is well within its lifetime.
 const NONCE_KEPT: Duration = Duration::from_secs(15);
 
+/// The timeout for establishing a connection. It is short, because another node can often be asked instead.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+/// After a slow request, the timeouts of the next one to that server are at least twice its duration, up to this limit. A link with a
+/// long queue could otherwise never connect.
+const MAX_BACKED_OFF_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// The most requests that can be queued.
 pub(crate) const MAX_JOBS: usize = 16;
-/// The rate limiter pauses after each chunk of this size.
-const CHUNK_BYTES: u64 = 64 << 10;
-/// The size of a connection's buffers, which must hold the headers. ureq's default is 128 KiB each.
-const BUFFER_BYTES: usize = 16 << 10;
-/// The most memory that is reserved for a body before it has arrived.
-const MAX_RESERVED_BYTES: u64 = 1 << 20;
-/// The longest text of a refusal that is passed on, in bytes.
-const MAX_REFUSAL_BYTES: u64 = 1_024;
 
 /// The body of a refusal.
 #[derive(serde::Deserialize)]
@@ -59,7 +59,7 @@ pub struct Job {
     pub body: Option<Vec<u8>>,
     /// The maximum size of the response's body.
     pub limit_bytes: usize,
-    /// The timeout for the whole request.
+    /// How long the request may make no progress, which includes the time that the server takes to respond.
     pub timeout: Duration,
 }
 
@@ -79,6 +79,19 @@ pub struct Fetched {
     pub key: u64,
     /// The response's body, or the error.
     pub result: Result<Vec<u8>, FetchError>,
+    /// The size and timing of the response; `None` if the request has failed.
+    pub transfer: Option<Transfer>,
+}
+
+impl Fetched {
+    /// The result of a request that has failed.
+    pub fn failed(key: u64, error: FetchError) -> Fetched {
+        Fetched {
+            key,
+            result: Err(error),
+            transfer: None,
+        }
+    }
 }
 
 /// The failure of a request.
@@ -129,6 +142,8 @@ pub enum Stage {
     Connecting,
     /// The server accepted the connection.
     Connected,
+    /// This much of the body has arrived. A signed response never has this stage, because its tag covers only the whole body.
+    Receiving(Vec<u8>),
 }
 
 impl FetchError {
@@ -161,14 +176,15 @@ impl Fetcher {
         let (answers, receiver) = bounded(MAX_JOBS * 2);
         thread::spawn("fetch", move || {
             while let Ok((home, job)) = waiting.recv() {
-                let result = client.fetch(home, &job, bytes_per_second);
-                if answers
-                    .send(Fetched {
+                let fetched = match client.measure(home, &job, bytes_per_second) {
+                    Ok(Response { body, transfer }) => Fetched {
                         key: job.key,
-                        result,
-                    })
-                    .is_err()
-                {
+                        result: Ok(body),
+                        transfer: Some(transfer),
+                    },
+                    Err(error) => Fetched::failed(job.key, error),
+                };
+                if answers.send(fetched).is_err() {
                     return;
                 }
                 waker.wake();
@@ -184,11 +200,7 @@ impl Fetcher {
     pub fn submit(&self, home: Home, job: Job) -> Result<(), Fetched> {
         self.jobs.try_send((home, job)).map_err(|refused| {
             let (_, job) = refused.into_inner();
-            let result = Err(job.failed("too many requests are waiting".into()));
-            Fetched {
-                key: job.key,
-                result,
-            }
+            Fetched::failed(job.key, job.failed("too many requests are waiting".into()))
         })
     }
 }
@@ -198,7 +210,8 @@ impl Fetcher {
 /// # Errors
 /// If the request fails. The error names the server, the path and the cause.
 pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
-    exchange(None, job, None, bytes_per_second)
+    let route = job.route(None, Duration::ZERO);
+    Ok(exchange(route, job, None, bytes_per_second)?.body)
 }
 
 /// A node's client, which connects from the station's ports, and signs its requests if there is a passphrase.
@@ -207,6 +220,8 @@ pub struct HttpClient {
     passphrase: Option<Passphrase>,
     /// The address and nonce of the server that answered last, and when the nonce was fetched.
     nonce: Option<(SocketAddr, u128, Instant)>,
+    /// The server of the last request, and the time that the request took.
+    last: Option<(SocketAddr, Duration)>,
 }
 
 impl HttpClient {
@@ -215,6 +230,7 @@ impl HttpClient {
         HttpClient {
             passphrase,
             nonce: None,
+            last: None,
         }
     }
 
@@ -228,15 +244,40 @@ impl HttpClient {
         job: &Job,
         bytes_per_second: u32,
     ) -> Result<Vec<u8>, FetchError> {
+        Ok(self.measure(home, job, bytes_per_second)?.body)
+    }
+
+    fn measure(
+        &mut self,
+        home: Home,
+        job: &Job,
+        bytes_per_second: u32,
+    ) -> Result<Response, FetchError> {
+        let last = self.last.filter(|(addr, _)| *addr == job.addr);
+        let backed_off = last.map_or(Duration::ZERO, |(_, took)| 2 * took);
+        let route = job.route(Some(home), backed_off.min(MAX_BACKED_OFF_TIMEOUT));
+        let clock = Clock::new();
+        let began = clock.now();
+        let response = self.sign_and_send(route, job, bytes_per_second, began);
+        self.last = Some((job.addr, clock.now().since(began)));
+        response
+    }
+
+    fn sign_and_send(
+        &mut self,
+        route: Route,
+        job: &Job,
+        bytes_per_second: u32,
+        now: Instant,
+    ) -> Result<Response, FetchError> {
         let Some(keys) = self.passphrase.as_ref().map(Passphrase::keys) else {
-            return exchange(Some(home), job, None, bytes_per_second);
+            return exchange(route, job, None, bytes_per_second);
         };
-        let now = Clock::new().now();
         let (nonce, at) = match self.nonce.take() {
             Some((addr, nonce, at)) if addr == job.addr && now.since(at) < NONCE_KEPT => {
                 (nonce, at)
             }
-            _ => (nonce(home, job.addr, job.timeout)?, now),
+            _ => (fetch_nonce(route)?, now),
         };
         let salt = random::seed().map_err(|error| job.failed(error.to_string()))?;
         let signed = sign(
@@ -246,9 +287,9 @@ impl HttpClient {
             &job.path,
             job.body.as_deref(),
         );
-        let answer = exchange(Some(home), job, Some(signed), bytes_per_second)?;
+        let response = exchange(route, job, Some(signed), bytes_per_second)?;
         self.nonce = Some((job.addr, nonce, at));
-        Ok(answer)
+        Ok(response)
     }
 }
 
@@ -257,21 +298,43 @@ impl HttpClient {
 /// # Errors
 /// If the request fails. Release 0.1.0 answers 404.
 pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, FetchError> {
-    let key = random::seed().unwrap_or_default();
-    let job = Job {
-        key,
-        addr,
-        path: NONCE.into(),
-        body: None,
-        limit_bytes: 32,
-        timeout,
+    fetch_nonce(Job::for_nonce(addr, timeout).route(Some(home), Duration::ZERO))
+}
+
+fn fetch_nonce(route: Route) -> Result<u128, FetchError> {
+    let job = Job::for_nonce(route.to, route.stall_timeout);
+    let route = Route {
+        port_seed: job.key,
+        ..route
     };
-    let text = exchange(Some(home), &job, None, u32::MAX)?;
+    let text = exchange(route, &job, None, u32::MAX)?.body;
     u128::from_str_radix(&String::from_utf8_lossy(&text), 16)
         .map_err(|_| job.failed_at(Stage::Connected, "the response is not a valid nonce".into()))
 }
 
 impl Job {
+    fn for_nonce(addr: SocketAddr, timeout: Duration) -> Job {
+        Job {
+            key: random::seed().unwrap_or_default(),
+            addr,
+            path: NONCE.into(),
+            body: None,
+            limit_bytes: 32,
+            timeout,
+        }
+    }
+
+    /// The job's connection, whose timeouts are at least `min_timeout`.
+    fn route(&self, home: Option<Home>, min_timeout: Duration) -> Route {
+        Route {
+            home,
+            to: self.addr,
+            port_seed: self.key,
+            connect_timeout: CONNECT_TIMEOUT.max(min_timeout),
+            stall_timeout: self.timeout.max(min_timeout),
+        }
+    }
+
     /// The error for a response with this status and body.
     pub(crate) fn refused(&self, status: u16, body: &[u8]) -> FetchError {
         let (code, why) = match serde_json::from_slice(body) {
@@ -300,98 +363,4 @@ impl Job {
             stage,
         }
     }
-}
-
-fn exchange(
-    home: Option<Home>,
-    job: &Job,
-    signed: Option<(String, Signed)>,
-    bytes_per_second: u32,
-) -> Result<Vec<u8>, FetchError> {
-    let failed = |why| job.failed_at(Stage::Connected, why);
-    let (target, signed) = signed.unzip();
-    let config = ureq::Agent::config_builder()
-        .timeout_global(Some(job.timeout))
-        .http_status_as_error(false)
-        .max_redirects(0)
-        .proxy(None)
-        .input_buffer_size(BUFFER_BYTES)
-        .output_buffer_size(BUFFER_BYTES + job.path.len())
-        .build();
-    let route = Route {
-        home,
-        to: job.addr,
-        port_seed: job.key,
-    };
-    let agent = ureq::Agent::with_parts(config, route, route);
-    // A URL cannot hold the scope of a link-local IPv6 address, so only the connection gets it.
-    let host = SocketAddr::new(job.addr.ip(), job.addr.port());
-    let url = format!("http://{host}{}", target.as_ref().unwrap_or(&job.path));
-    let response = match &job.body {
-        None => agent.get(&url).header("connection", "close").call(),
-        Some(body) => agent.post(&url).header("connection", "close").send(body),
-    };
-    let mut response = response.map_err(|error| match error {
-        ureq::Error::Other(error) if error.is::<ConnectError>() => job.failed(error.to_string()),
-        error => failed(describe(error)),
-    })?;
-    let status = response.status().as_u16();
-    if status != 200 {
-        let mut text = String::new();
-        let reader = response.body_mut().as_reader();
-        // A partial body fails to parse below, which gives the default reason.
-        let _ = reader.take(MAX_REFUSAL_BYTES).read_to_string(&mut text);
-        return Err(job.refused(status, text.as_bytes()));
-    }
-    let tag = response
-        .headers()
-        .get(ANSWER_TAG)
-        .and_then(|tag| blake3::Hash::from_hex(tag).ok());
-    let bytes = read_body(response.body_mut(), job, bytes_per_second)?;
-    let is_genuine = signed.is_none_or(|signed| tag == Some(signed.answer_tag(&bytes)));
-    is_genuine
-        .then_some(bytes)
-        .ok_or_else(|| failed("the response is not signed with the passphrase".into()))
-}
-
-/// Reads a response's body at a limited rate.
-fn read_body(
-    body: &mut ureq::Body,
-    job: &Job,
-    bytes_per_second: u32,
-) -> Result<Vec<u8>, FetchError> {
-    let announced = body.content_length().unwrap_or(0).min(MAX_RESERVED_BYTES);
-    let mut bytes = Vec::with_capacity(job.limit_bytes.min(announced as usize));
-    let mut reader = body.as_reader();
-    loop {
-        let mut chunk = reader.by_ref().take(CHUNK_BYTES);
-        let read = chunk
-            .read_to_end(&mut bytes)
-            .map_err(|error| job.failed_at(Stage::Connected, describe(error.into())))?;
-        if read == 0 {
-            return Ok(bytes);
-        }
-        if bytes.len() > job.limit_bytes {
-            return Err(FetchError::TooLong {
-                addr: job.addr,
-                path: job.path.clone(),
-                limit_bytes: job.limit_bytes,
-            });
-        }
-        pause(read, bytes_per_second);
-    }
-}
-
-/// Describes an error without ureq's jargon.
-fn describe(error: ureq::Error) -> String {
-    match error {
-        ureq::Error::Timeout(_) => "the request timed out".into(),
-        error => error.into_io().to_string(),
-    }
-}
-
-/// Sleeps for the time that `bytes` take at the given rate.
-fn pause(bytes: usize, bytes_per_second: u32) {
-    let micros = bytes as u64 * 1_000_000 / u64::from(bytes_per_second.max(1));
-    thread::rest(Duration::from_micros(micros));
 }

@@ -30,10 +30,7 @@ impl Fetchers {
     pub(super) fn submit(&mut self, purpose: Purpose, job: Job, session: &Session) {
         let submitted = match self.fetcher(purpose, session) {
             Ok(fetcher) => fetcher.submit(session.home(), job),
-            Err(why) => Err(Fetched {
-                key: job.key,
-                result: Err(job.failed(why)),
-            }),
+            Err(why) => Err(Fetched::failed(job.key, job.failed(why))),
         };
         if let Err(fetched) = submitted {
             self.failed.push_back((purpose, fetched));
@@ -60,7 +57,7 @@ impl Fetchers {
         let index = known.unwrap_or(self.running.len());
         if known.is_none() {
             let bytes_per_second = match purpose {
-                Purpose::Copy | Purpose::Sound => COPY_BYTES_PER_SECOND,
+                Purpose::Copy | Purpose::Plan | Purpose::Sound => COPY_BYTES_PER_SECOND,
                 Purpose::Forward | Purpose::Artwork | Purpose::Opening => u32::MAX,
             };
             let client = HttpClient::new(session.target.passphrase.clone());

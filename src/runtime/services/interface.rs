@@ -41,8 +41,10 @@ pub(crate) struct ServerState {
 /// What a request to another node is for. Requests with different purposes do not wait for each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Purpose {
-    /// The station's queue and frames.
+    /// The station's frames.
     Copy,
+    /// The station's plan, or a proposal for it. These must not wait for a piece of music on a slow link.
+    Plan,
     /// A client's request for another station.
     Forward,
     /// A client's request for another station's artwork, which must not delay commands.

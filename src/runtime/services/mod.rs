@@ -132,7 +132,7 @@ impl<P: Platform> Services<P> {
     pub(crate) fn handle_fetched(&mut self, purpose: Purpose, fetched: Fetched) {
         let now = self.now();
         match purpose {
-            Purpose::Copy => self.participant.member.handle_fetched(fetched, now),
+            Purpose::Copy | Purpose::Plan => self.participant.member.handle_fetched(fetched, now),
             Purpose::Forward | Purpose::Artwork | Purpose::Opening => {
                 self.forwarder.handle_fetched(fetched)
             }

@@ -341,7 +341,10 @@ impl<P: Platform> Services<P> {
                 None,
             )
             | (member::Output::Upload(_), _) => {}
-            (member::Output::Fetch(job), _) => outputs.push_back(Output::Fetch(Purpose::Copy, job)),
+            (member::Output::FetchFrames(job), _) => {
+                outputs.push_back(Output::Fetch(Purpose::Copy, job))
+            }
+            (member::Output::Fetch(job), _) => outputs.push_back(Output::Fetch(Purpose::Plan, job)),
             (member::Output::Respond(response), _) => outputs.push_back(Output::Respond(response)),
             (member::Output::Notice(notice), _) => outputs.push_back(Output::Notice(notice)),
             (member::Output::Crossing(crossing), _) => {

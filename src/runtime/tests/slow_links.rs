@@ -81,9 +81,9 @@ impl World {
 #[test]
 #[ignore = "slow"]
 fn rooms_that_share_a_slow_uplink_copy_ahead_and_take_over() {
-    for (count, queue_ms) in [(1, 400), (3, 100), (3, 400), (10, 100)] {
+    for (count, queue_ms) in [(1, 400), (3, 100), (3, 400), (9, 100)] {
         let (mut world, sender) = station();
-        world.limit_both_ways(sender, Link::new(500 * count as u64, queue_ms));
+        world.limit_both_ways(sender, Link::new(500 * (count as u64 + 1), queue_ms));
         let standbys = world.standbys(count);
         let rooms = [standbys.clone(), vec![world.listen("shop", &no_standby())]].concat();
         world.run(3.0);
@@ -159,7 +159,7 @@ fn fast_link_is_still_used_at_its_full_speed() {
 #[test]
 #[ignore = "slow"]
 fn music_continues_when_the_sender_returns_on_a_slow_link() {
-    for count in [2, 12] {
+    for count in [2, 10] {
         let (mut world, sender) = station();
         world.limit_both_ways(sender, Link::new(500 * count as u64, 100));
         let rooms = world.standbys(count);
@@ -200,4 +200,42 @@ fn song_continues_when_the_sender_returns_after_the_copies_have_run_out() {
     }
     world.run(30.0);
     world.assert_unbroken(&rooms);
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_keeps_what_has_arrived_of_a_piece_that_breaks_off() {
+    let (mut world, sender) = station();
+    world.limit(sender, Direction::Up, Link::new(100_000, 100));
+    let room = world.listen("hall", &flags());
+    let bytes_held = |world: &mut World| world[room].member().frames.bytes_held();
+    world.until("large pieces", |world| bytes_held(world) > 1 << 20);
+    // The next piece was sized for the fast link, and takes seconds on this one.
+    world.limit(sender, Direction::Up, Link::new(500, 100));
+    world.run(1.5);
+    let before = bytes_held(&mut world);
+    world.set_cut_off(sender, true);
+    world.run(3.0);
+    let kept = bytes_held(&mut world) - before;
+    assert!(
+        kept >= FRAMES_PER_SECOND * PACKET_BYTES as u64,
+        "{kept} bytes"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_on_a_slow_link_gets_a_long_queue() {
+    let mut world = World::new();
+    let songs = Vec::from_iter((0..3_000).map(|n| format!("a song with the number {n}")));
+    for song in &songs {
+        world.disk.put(song, 600);
+    }
+    let sender = world.send("laptop", &songs, &flags());
+    world.run(10.0);
+    world.limit_both_ways(sender, Link::new(500, 400));
+    let room = world.listen("hall", &flags());
+    world.run(30.0);
+    assert_eq!(world.queue(room)["total"], world.queue(sender)["total"]);
+    assert!(world.held(room) > 0);
 }

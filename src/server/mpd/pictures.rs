@@ -155,11 +155,6 @@ async fn of_entry(link: &Link, entry: TrackId) -> Option<Loaded> {
 }
 
 async fn of_library(link: &Link, song: SongId) -> Option<Loaded> {
-    let load = async {
-        covers::find(&link.station.library, song)
-            .await?
-            .load()
-            .await
-    };
-    timeout(covers::TIMEOUT, load).await.ok()?
+    let found = timeout(covers::TIMEOUT, covers::find(&link.station.library, song));
+    found.await.ok()??.load().await.ok()?
 }

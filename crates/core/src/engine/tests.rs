@@ -218,7 +218,7 @@ impl Room {
                 let copied: Vec<_> = copied.map(|(at, packet)| (*at, packet.clone())).collect();
                 let computer = &mut self.computers[number];
                 computer.shelf.0.extend(copied);
-                computer.engine.node.handle_frames(true, self.now);
+                computer.engine.node.handle_frames(true, None, self.now);
             }
             _ => {}
         }

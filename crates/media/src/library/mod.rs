@@ -193,21 +193,26 @@ impl Library {
     }
 
     /// Serialises consecutive frames from `first` on as blocks, and returns them with the number of the next frame. It stops at a gap or
-    /// after about `max_bytes`, but always includes the first block.
+    /// after about `max_bytes`, but always includes the first frame.
     pub fn blocks(&self, track: TrackId, first: u64, max_bytes: usize) -> (Vec<u8>, u64) {
         let mut out = Vec::new();
         let end = first + self.held_from(track, first);
         let mut at = first;
         while at < end && (at == first || out.len() < max_bytes) {
             let until = end.min((at / BLOCK_FRAMES + 1) * BLOCK_FRAMES);
-            let packets = (at..until).filter_map(|k| self.packet(track, k)).collect();
-            Block {
+            let mut block = Block {
                 track,
                 first: at,
-                packets,
+                packets: Vec::new(),
+            };
+            let mut bytes = out.len();
+            while at < until && (at == first || bytes < max_bytes) {
+                let packet = self.packet(track, at);
+                bytes += packet.map_or(0, <[u8]>::len);
+                block.packets.extend(packet);
+                at += 1;
             }
-            .write(&mut out);
-            at = until;
+            block.write(&mut out);
         }
         (out, at)
     }

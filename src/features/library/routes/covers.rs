@@ -6,6 +6,7 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use tokio::time::error::Elapsed;
 
 use super::{LocalLibrary, NO_SONG};
 use crate::api::code::ErrorCode;
@@ -31,14 +32,18 @@ pub(super) async fn get(
 /// Responds with the artwork of a song of the library.
 pub(crate) async fn of_song(library: &SiteLibrary, song: SongId, request: &HeaderMap) -> Response {
     let respond = async {
-        let found = covers::find(library, song).await?;
+        let found = tokio::time::timeout(covers::TIMEOUT, covers::find(library, song));
+        let Some(found) = found.await? else {
+            return Ok(None);
+        };
         let version = found.version;
         if let Some(response) = version.and_then(|version| not_modified(version, request)) {
-            return Some(response);
+            return Ok(Some(response));
         }
-        Some(of_picture(found.load().await?, version, request))
+        let picture = found.load().await?;
+        Ok::<_, Elapsed>(picture.map(|picture| of_picture(picture, version, request)))
     };
-    match tokio::time::timeout(covers::TIMEOUT, respond).await {
+    match respond.await {
         Ok(Some(response)) => response,
         Ok(None) => refused(
             ErrorCode::NoArtwork,

@@ -19,8 +19,8 @@ const REMOVE_TIMEOUT: Duration = Duration::from_secs(25);
 const FORMER_TIMEOUT: Duration = Duration::from_secs(15);
 /// A volume is read no faster than this, so that the music has priority.
 const VOLUME_BYTES_PER_SECOND: u32 = 8 << 20;
-/// The lowest throughput at which a volume still arrives before its timeout.
-const SLOWEST_BYTES_PER_SECOND: usize = 100_000;
+/// How long a volume may make no progress. A slow computer takes seconds to serialise and sign a large one.
+const VOLUME_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A connection to one node's library API.
 pub(super) struct Holder {
@@ -85,10 +85,8 @@ impl Holder {
             return Some(Fetched::Manifest(manifest, digest));
         };
         self.bytes_per_second = VOLUME_BYTES_PER_SECOND;
-        let timeout = REQUEST_TIMEOUT
-            + Duration::from_secs((listing.bytes / SLOWEST_BYTES_PER_SECOND) as u64);
         let path = format!("volumes/{}", listing.id);
-        let bytes = self.get(&path, MAX_VOLUME_BYTES, timeout).ok()?;
+        let bytes = self.get(&path, MAX_VOLUME_BYTES, VOLUME_TIMEOUT).ok()?;
         let volume = Volume::from_bytes(&bytes).ok()?;
         let listing = Listing {
             digest: volume.digest(),

@@ -7,6 +7,8 @@ use std::io;
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::error::Elapsed;
+use tokio::time::timeout;
 
 use super::client::Holder;
 use super::holders::{DISK_TIMEOUT, Offering, offering};
@@ -24,7 +26,7 @@ static FOR_NODES: Semaphore = Semaphore::const_new(24 << 20);
 /// The same for pictures of other stations, one at a time. Their node reads them within its own [`FOR_CLIENTS`].
 static FORWARDED: Semaphore = Semaphore::const_new(20 << 20);
 
-/// How long a picture may take, including the wait for memory. The largest crosses a slow Wi-Fi in this time.
+/// How long a picture may wait for memory or a disk, and how long its transfer may make no progress.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a song waits for its picture from another node. Without it, clients get the picture from the library.
 const ENCODER_TIMEOUT: Duration = Duration::from_secs(3);
@@ -73,7 +75,7 @@ pub(crate) async fn load_for_node(
 pub(crate) async fn load_forwarded<E>(
     fetch: impl Future<Output = Result<Vec<u8>, E>>,
 ) -> Result<Option<Loaded>, E> {
-    let reserved = tokio::time::timeout(TIMEOUT, reserve(&FORWARDED, MAX_PICTURE_BYTES));
+    let reserved = timeout(TIMEOUT, reserve(&FORWARDED, MAX_PICTURE_BYTES));
     let Ok(Some(memory)) = reserved.await else {
         return Ok(None);
     };
@@ -103,12 +105,20 @@ pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture
 }
 
 impl Found {
-    /// Reads the picture, as soon as the budget has room.
-    pub(crate) async fn load(self) -> Option<Loaded> {
-        let shared = self.library.shared.clone()?;
-        let memory = reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES).await?;
+    /// Reads the picture, as soon as the budget has room. A transfer from another node takes as long as it needs.
+    ///
+    /// # Errors
+    /// If the budget has had no room, or this computer's disk has not answered, for [`TIMEOUT`].
+    pub(crate) async fn load(self) -> Result<Option<Loaded>, Elapsed> {
+        let memory = timeout(TIMEOUT, reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES)).await?;
+        let Some((shared, memory)) = self.library.shared.clone().zip(memory) else {
+            return Ok(None);
+        };
+        let is_local = self.holder.is_none();
+        let deadline = if is_local { TIMEOUT } else { Duration::MAX };
         let read = move || Some(Loaded::new(self.read()?, memory));
-        off_thread(&shared.cover_readers, read).await?
+        let loaded = timeout(deadline, off_thread(&shared.cover_readers, read)).await?;
+        Ok(loaded.flatten())
     }
 
     fn read(self) -> Option<Picture> {

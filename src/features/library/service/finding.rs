@@ -28,7 +28,7 @@ const RESUMES_WITHIN: Duration = Duration::from_secs(15);
 const RESUME_EVERY: Duration = Duration::from_millis(500);
 /// The largest copy: more than an hour at 128 kbit/s.
 const MAX_COPY_BYTES: usize = 64 << 20;
-/// The timeout for a copy, which is fetched in one piece.
+/// How long a copy may make no progress. Its holder reads and verifies all of it first.
 const COPY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest description or survey.
 const MAX_JSON_BYTES: usize = 4_096;

@@ -6,22 +6,23 @@ use std::time::Duration;
 
 use super::stall::{StallCause, StallDetector, StalledCopy};
 use super::{Member, Output};
-use crate::features::station::answers::PIECE_BYTES;
 use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::reporting::notice::Notice;
 use lanradio_core::station::Frames;
 use lanradio_core::station::node::{Fetch, ProposalFormat};
 use lanradio_core::station::queue::{Entry, SharedEntry};
 use lanradio_core::station::released::MAX_PLAN_BYTES;
+use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_media::library::Kept;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::block::Block;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{PlanDigest, TrackId};
 
-/// The longest response with frames: one piece, and the block that crosses its end.
-const MAX_FRAMES_BYTES: usize = PIECE_BYTES + (128 << 10);
-const REQUEST_TIMEOUT: Duration = Duration::from_millis(900);
+/// The longest response with frames: the largest piece, and the block that crosses its end.
+const MAX_FRAMES_BYTES: usize = MAX_PIECE_BYTES + (128 << 10);
+/// How long a request may make no progress before another node is asked.
+const STALL_TIMEOUT: Duration = Duration::from_secs(1);
 /// A warning is shown after this many consecutive refusals of a proposal (1.5 s). The first few are normal, until the leader has heard of
 /// this node.
 const REFUSALS_BEFORE_WARNING: u32 = 3;
@@ -30,7 +31,7 @@ const REFUSALS_BEFORE_WARNING: u32 = 3;
 #[derive(Default)]
 pub(super) struct Copies {
     /// The requests in flight, by the key of their job.
-    pending: BTreeMap<u64, (Purpose, SocketAddr)>,
+    pending: BTreeMap<u64, (Purpose, Job)>,
     next_key: u64,
     stalls: StallDetector,
     /// The frames held and the length that the last `replica` event gave for each encoding.
@@ -61,23 +62,15 @@ enum Purpose {
 impl Member {
     /// Handles the result of an [`Output::Fetch`].
     pub(crate) fn handle_fetched(&mut self, fetched: Fetched, now: Instant) {
-        let Some((purpose, from)) = self.copies.pending.remove(&fetched.key) else {
+        let Some((purpose, job)) = self.copies.pending.remove(&fetched.key) else {
             return;
         };
+        let from = job.addr;
         if let Err(error) = &fetched.result {
             if let FetchError::TooLong { .. } = error {
                 self.engine.count_rejected("http_too_long");
             }
             self.detail(error.to_string());
-        }
-        if let (Purpose::Plan(_) | Purpose::Frames(_), Err(FetchError::Failed { stage, .. })) =
-            (purpose, &fetched.result)
-        {
-            let cause = match stage {
-                Stage::Connecting => StallCause::NoConnection,
-                Stage::Connected => StallCause::NoProgress,
-            };
-            self.copies.stalls.handle_failure(from, cause, now);
         }
         match (purpose, fetched.result) {
             (Purpose::Plan(digest), Ok(bytes)) => {
@@ -86,18 +79,11 @@ impl Member {
                     self.detail(error.to_string());
                 }
             }
-            (Purpose::Plan(_), Err(_)) => {}
+            (Purpose::Plan(_), Err(error)) => self.count_failure(from, &error, now),
             (Purpose::Frames(track), result) => {
-                let bytes = result.unwrap_or_default();
-                let has_new_frames = self.keep_blocks(track, &bytes);
-                if has_new_frames {
-                    self.copies.stalls.handle_growth();
-                } else if !bytes.is_empty() && !self.frames.is_full() {
-                    // The link is so slow that the frames were on air before they arrived.
-                    let cause = StallCause::NoProgress;
-                    self.copies.stalls.handle_failure(from, cause, now);
-                }
-                self.engine.handle_frames(has_new_frames, now);
+                let has_new_frames = self.handle_piece(track, from, result, now);
+                self.engine
+                    .handle_frames(has_new_frames, fetched.transfer, now);
             }
             (Purpose::Proposal, Ok(_)) => self.copies.refusals = 0,
             (Purpose::Proposal, Err(error)) => self.count_refusal(&error),
@@ -116,8 +102,17 @@ impl Member {
             Fetch::Plan { from, request } => {
                 self.request(Purpose::Plan(request.digest), from, request.target(), None)
             }
-            Fetch::Frames { from, track, first } => {
-                let path = format!("/tracks/{track}?from={first}&once");
+            Fetch::Frames {
+                from,
+                track,
+                first,
+                bytes,
+            } => {
+                // A node that has started afresh awaits only its newest request.
+                self.copies
+                    .pending
+                    .retain(|_, (purpose, _)| !matches!(purpose, Purpose::Frames(_)));
+                let path = format!("/tracks/{track}?from={first}&bytes={bytes}&once");
                 self.request(Purpose::Frames(track), from, path, None);
             }
         }
@@ -146,11 +141,14 @@ impl Member {
     }
 
     fn request(&mut self, purpose: Purpose, addr: SocketAddr, path: String, body: Option<Vec<u8>>) {
+        // The node repeats requests for plans and proposals on a timer. On a slow link, the repetitions would pile up.
+        let mut pending = self.copies.pending.values();
+        if pending.any(|(_, job)| job.addr == addr && job.path == path && job.body == body) {
+            return;
+        }
         self.copies.next_key += 1;
-        let key = self.copies.next_key;
-        self.copies.pending.insert(key, (purpose, addr));
-        self.emit(Output::Fetch(Job {
-            key,
+        let job = Job {
+            key: self.copies.next_key,
             addr,
             path,
             body,
@@ -159,8 +157,53 @@ impl Member {
                 Purpose::Frames(_) => MAX_FRAMES_BYTES,
                 Purpose::Proposal => 1 << 10,
             },
-            timeout: REQUEST_TIMEOUT,
-        }));
+            timeout: STALL_TIMEOUT,
+        };
+        self.copies.pending.insert(job.key, (purpose, job.clone()));
+        self.emit(match purpose {
+            Purpose::Frames(_) => Output::FetchFrames(job),
+            Purpose::Plan(_) | Purpose::Proposal => Output::Fetch(job),
+        });
+    }
+
+    /// Keeps what has arrived of a piece, even if the rest has not. Returns whether any frame was new.
+    fn handle_piece(
+        &mut self,
+        track: TrackId,
+        from: SocketAddr,
+        result: Result<Vec<u8>, FetchError>,
+        now: Instant,
+    ) -> bool {
+        let blocks = match &result {
+            Ok(bytes) => bytes,
+            Err(FetchError::Failed {
+                stage: Stage::Receiving(bytes),
+                ..
+            }) => whole_blocks(bytes),
+            Err(_) => &[][..],
+        };
+        let has_new_frames = self.keep_blocks(track, blocks);
+        if has_new_frames {
+            self.copies.stalls.handle_growth();
+        } else if let Err(error) = &result {
+            self.count_failure(from, error, now);
+        } else if !blocks.is_empty() && !self.frames.is_full() {
+            // The link is so slow that the frames were on air before they arrived.
+            let cause = StallCause::NoProgress;
+            self.copies.stalls.handle_failure(from, cause, now);
+        }
+        has_new_frames
+    }
+
+    /// Counts a request that the network has let down. A refusal shows that the network works.
+    fn count_failure(&mut self, from: SocketAddr, error: &FetchError, now: Instant) {
+        if let FetchError::Failed { stage, .. } = error {
+            let cause = match stage {
+                Stage::Connecting => StallCause::NoConnection,
+                Stage::Connected | Stage::Receiving(_) => StallCause::NoProgress,
+            };
+            self.copies.stalls.handle_failure(from, cause, now);
+        }
     }
 
     fn count_refusal(&mut self, error: &FetchError) {
@@ -272,4 +315,13 @@ impl Member {
             .checked_div(total)
             .map_or(0, |percent| percent as u8)
     }
+}
+
+/// The complete blocks at the start of a response that has broken off.
+fn whole_blocks(bytes: &[u8]) -> &[u8] {
+    let mut rest = bytes;
+    while let Ok((_, after)) = Block::parse(rest) {
+        rest = after;
+    }
+    &bytes[..bytes.len() - rest.len()]
 }

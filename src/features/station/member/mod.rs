@@ -66,6 +66,8 @@ pub(crate) enum Output {
     Pong(SocketAddr, Ping),
     /// Make this request to another node, and pass the result to [`Member::handle_fetched`].
     Fetch(Job),
+    /// The same for frames, which other requests must not wait for.
+    FetchFrames(Job),
     /// Publish the node's state to watching clients, then answer. A client thus sees the effect of its own command.
     Respond(PreparedResponse),
     /// Close the ports of the web page and MPD, which the next command may want before this one has exited.

@@ -76,7 +76,7 @@ async fn cover_at(
         station: station_name(station),
         path: cover_path(song),
     };
-    let picture = load_forwarded(client.call(forward)).await?;
+    let picture = load_forwarded(client.call_for_transfer(forward)).await?;
     let picture = picture.ok_or(RequestError::NoArtwork(song))?;
     Ok(covers::of_picture(picture, None, &request))
 }

@@ -21,6 +21,7 @@ use crate::api::http::response::{BLOCKS, HttpResult, content};
 use crate::api::schema::LongId;
 use crate::features::station::request::{FrameRun, GetFile, GetFrames, TrackFile};
 use crate::features::station::songs::track_id;
+use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
@@ -51,6 +52,8 @@ struct TrackQuery {
     from: u64,
     /// If present, only the frames that exist now are sent, without waiting for more.
     once: Option<String>,
+    /// The approximate size of the first piece, which is the only one with `once`.
+    bytes: Option<usize>,
 }
 
 /// `GET /tracks/{id}` and `GET /tracks/{id}.opus`.
@@ -60,7 +63,9 @@ async fn track(
     query: Result<Query<TrackQuery>, QueryRejection>,
 ) -> HttpResult {
     let Query(query) = query.map_err(|_| {
-        RequestError::Invalid("from must be a frame number, as in ?from=250".into())
+        RequestError::Invalid(
+            "from must be a frame number and bytes a size, as in ?from=250&bytes=16000".into(),
+        )
     })?;
     let of_file = name.strip_suffix(".opus");
     let why = "a track id has 32 hexadecimal digits; GET /programme lists the ids";
@@ -68,7 +73,7 @@ async fn track(
         .ok_or_else(|| RequestError::new(ErrorCode::NoSuchTrack, why))?;
     match of_file {
         Some(_) => client.file(track).await,
-        None => client.frames(track, query.from, query.once.is_some()).await,
+        None => client.frames(track, query).await,
     }
 }
 
@@ -96,6 +101,7 @@ impl RouteClient {
                         track,
                         from,
                         is_exact: true,
+                        bytes: MAX_PIECE_BYTES,
                     })
                     .await;
                 let FrameRun { bytes, .. } = run.map_err(std::io::Error::other)?;
@@ -118,12 +124,14 @@ impl RouteClient {
     }
 
     /// Sends a track's frames: with `once` only those that exist now, and otherwise also the rest as the track grows.
-    async fn frames(self, track: TrackId, from: u64, once: bool) -> HttpResult {
+    async fn frames(self, track: TrackId, query: TrackQuery) -> HttpResult {
+        let once = query.once.is_some();
         let first = self
             .call(GetFrames {
                 track,
-                from,
+                from: query.from,
                 is_exact: once,
+                bytes: query.bytes.unwrap_or(MAX_PIECE_BYTES),
             })
             .await?;
         if once || first.is_last {
@@ -153,6 +161,7 @@ impl RouteClient {
                     track,
                     from,
                     is_exact: false,
+                    bytes: MAX_PIECE_BYTES,
                 })
                 .await
             {

@@ -13,9 +13,11 @@ use tokio::runtime::{Builder, Runtime};
 use super::Id;
 use super::host::{Host, Input};
 use super::links::{self, Links, Step};
-use crate::network::http_client::{FetchError, Fetched, Job, Stage};
+use crate::base::stall_timer::StallTimer;
+use crate::network::http_client::{Fetched, Job, Stage};
 use crate::runtime::services::Purpose;
 use crate::server::web::service::HttpService;
+use lanradio_core::station::replication::Transfer;
 use lanradio_sys::wait::{Waiter, Waker};
 use lanradio_wire::time::Instant;
 
@@ -36,13 +38,20 @@ pub(super) struct Http {
 struct Exchange {
     job: Job,
     /// `None` until it is first in its lane.
-    deadline: Option<Instant>,
+    progress: Option<Progress>,
     /// `None` until the request has reached its server.
     response: Option<Response>,
     /// The status and the body, once the server has answered.
     answer: Option<(u16, Vec<u8>)>,
     /// The connection, if it runs over a limited link.
     connection: Option<links::Exchange>,
+}
+
+struct Progress {
+    began: Instant,
+    timer: StallTimer,
+    /// The bytes of the body that have arrived, and when the last of them did.
+    received: (u64, Instant),
 }
 
 impl Http {
@@ -65,7 +74,7 @@ impl Http {
             .or_default()
             .push_back(Exchange {
                 job,
-                deadline: None,
+                progress: None,
                 response: None,
                 answer: None,
                 connection: None,
@@ -79,15 +88,14 @@ impl Http {
         }
         let _context = self.runtime.enter();
         self.lanes.retain(|(client, purpose), lane| {
-            while let Some(result) = lane
+            while let Some(fetched) = lane
                 .front_mut()
                 .and_then(|first| first.poll(*client, hosts, links, now))
             {
                 let Exchange { job, answer, .. } = lane.pop_front().unwrap();
                 let bytes = answer.map_or(0, |(_, body)| body.len() as u64);
                 *self.response_bytes.entry(job.addr).or_default() += bytes;
-                let key = job.key;
-                hosts[client.0].deliver(Input::Fetched(*purpose, Fetched { key, result }));
+                hosts[client.0].deliver(Input::Fetched(*purpose, fetched));
             }
             !lane.is_empty() && hosts[client.0].is_running()
         });
@@ -113,36 +121,38 @@ impl Http {
 }
 
 impl Exchange {
-    fn poll(
-        &mut self,
-        id: Id,
-        hosts: &[Host],
-        links: &mut Links,
-        now: Instant,
-    ) -> Option<Result<Vec<u8>, FetchError>> {
+    fn poll(&mut self, id: Id, hosts: &[Host], links: &mut Links, now: Instant) -> Option<Fetched> {
+        let progress = self.progress.get_or_insert(Progress {
+            began: now,
+            timer: StallTimer::new(self.job.timeout),
+            received: (0, now),
+        });
+        if now >= progress.deadline() {
+            return Some(self.time_out());
+        }
+        let began = progress.began;
         let job = &self.job;
         let client = &hosts[id.0];
-        let deadline = *self.deadline.get_or_insert(now + job.timeout);
-        if now >= deadline {
-            let stage = match self.response {
-                Some(_) => Stage::Connected,
-                None => Stage::Connecting,
-            };
-            return Some(Err(job.failed_at(stage, "timed out".into())));
-        }
-        if now + job.timeout < deadline + client.fetch_delay {
+        if now < began + client.fetch_delay {
             return None;
         }
         let server = hosts.iter().position(|host| host.addr == job.addr);
         let server = server.filter(|server| hosts[*server].network == client.network)?;
         let Some(service) = hosts[server].http() else {
-            return Some(Err(job.failed("connection refused".into())));
+            return Some(Fetched::failed(
+                job.key,
+                job.failed("connection refused".into()),
+            ));
         };
+        let mut first_byte_at = now;
         if links.are_limited([id.0, server]) {
             let new = || links::Exchange::new(id.0, server, now.as_micros());
             let connection = self.connection.get_or_insert_with(new);
             connection.advance(links, now.as_micros());
-            if connection.step < Step::Serving {
+            if let Some((first_us, bytes)) = connection.received() {
+                first_byte_at = Instant::from_micros(first_us);
+                progress.handle_received(bytes, now);
+            } else if connection.step < Step::Serving {
                 return None;
             }
         }
@@ -167,9 +177,32 @@ impl Exchange {
                 None
             }
             (Some(connection), _) if connection.step < Step::Done => None,
-            (_, 200) => Some(Ok(body.clone())),
-            _ => Some(Err(job.refused(*status, body))),
+            (_, 200) => Some(Fetched {
+                key: job.key,
+                result: Ok(body.clone()),
+                transfer: Some(Transfer {
+                    bytes: body.len(),
+                    wait: first_byte_at.since(began),
+                    duration: now.since(first_byte_at),
+                }),
+            }),
+            _ => Some(Fetched::failed(job.key, job.refused(*status, body))),
         }
+    }
+
+    fn time_out(&self) -> Fetched {
+        let is_connected = match &self.connection {
+            Some(connection) => connection.step >= Step::Request,
+            None => self.response.is_some(),
+        };
+        let stage = match (&self.answer, &self.progress) {
+            (Some((200, body)), Some(progress)) => {
+                Stage::Receiving(body[..progress.received.0 as usize].to_vec())
+            }
+            _ if is_connected => Stage::Connected,
+            _ => Stage::Connecting,
+        };
+        Fetched::failed(self.job.key, self.job.failed_at(stage, "timed out".into()))
     }
 
     fn poll_timeout(&self) -> Option<Instant> {
@@ -177,8 +210,26 @@ impl Exchange {
             .connection
             .as_ref()
             .and_then(links::Exchange::poll_timeout);
-        let segment = segment.map(Instant::from_micros);
-        self.deadline.into_iter().chain(segment).min()
+        let deadline = self.progress.as_ref().map(Progress::deadline);
+        deadline
+            .into_iter()
+            .chain(segment.map(Instant::from_micros))
+            .min()
+    }
+}
+
+impl Progress {
+    fn handle_received(&mut self, bytes: u64, now: Instant) {
+        let (before, at) = self.received;
+        if bytes > before {
+            self.timer
+                .handle_progress(now.since(at), (bytes - before) as usize);
+            self.received = (bytes, now);
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        self.received.1 + self.timer.remaining()
     }
 }
 

@@ -35,12 +35,13 @@ fn each_path_makes_its_request() {
         &propose(ProposalFormat::Released),
     );
     check(
-        &format!("/tracks/{track}?from=7&once"),
+        &format!("/tracks/{track}?from=7&once&bytes=2300"),
         None,
         &GetFrames {
             track,
             from: 7,
             is_exact: true,
+            bytes: 2_300,
         },
     );
     check("/stop", Some(b""), &Stop);

@@ -5,6 +5,7 @@ mod arguments;
 mod connections;
 mod refusals;
 mod signatures;
+mod slow_peers;
 mod transfers;
 
 use std::io::{BufRead, BufReader, Read, Write};

@@ -4,7 +4,7 @@ use crate::engine::Engine;
 use crate::station::node::ProposalFormat;
 use crate::station::plan_error::PlanError;
 use crate::station::queue::ProposalError;
-use crate::station::replication::PlanRequest;
+use crate::station::replication::{PlanRequest, Transfer};
 use crate::station::room::RoomCommand;
 use lanradio_wire::command::Change;
 use lanradio_wire::control::EndReason;
@@ -68,8 +68,8 @@ impl Engine {
     }
 
     /// Reports that a request for packets has completed or failed. `has_new` is true if it brought any new packet.
-    pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
-        self.node.handle_frames(has_new, now);
+    pub fn handle_frames(&mut self, has_new: bool, transfer: Option<Transfer>, now: Instant) {
+        self.node.handle_frames(has_new, transfer, now);
     }
 
     /// Counts a rejection that happened outside this state machine.

@@ -83,7 +83,7 @@ pub enum Fetch {
         /// The request.
         request: PlanRequest,
     },
-    /// Fetch frames of a track: as many as are available and fit into one response.
+    /// Fetch frames of a track: as many as are available and fit into one piece.
     Frames {
         /// The address of the node API.
         from: SocketAddr,
@@ -91,6 +91,8 @@ pub enum Fetch {
         track: TrackId,
         /// The first frame that is missing.
         first: u64,
+        /// The size of the piece.
+        bytes: usize,
     },
 }
 

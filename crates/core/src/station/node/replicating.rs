@@ -11,7 +11,8 @@ use crate::station::plan_error::PlanError;
 use crate::station::queue::SharedEntry;
 use crate::station::replication;
 use crate::station::replication::{
-    Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Want, Wanted,
+    Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Transfer,
+    Want, Wanted,
 };
 use lanradio_wire::asset::Asset;
 use lanradio_wire::control::{Held, Message};
@@ -60,13 +61,14 @@ impl Node {
         result.inspect_err(|error| self.count_rejected(error.reason()))
     }
 
-    /// Reports that a request for packets has completed or failed. `has_new` says whether it brought any new packet.
-    pub fn handle_frames(&mut self, has_new: bool, now: Instant) {
+    /// Reports that a request for packets has completed or failed. `has_new` says whether it brought any new packet, and
+    /// `transfer` is `None` if it has failed. Every request must be reported, because the node makes no other until then.
+    pub fn handle_frames(&mut self, has_new: bool, transfer: Option<Transfer>, now: Instant) {
         self.common.latest = self.common.latest.max(now);
         self.common
             .session
             .copier
-            .handle_response(has_new, self.common.latest);
+            .handle_response(has_new, transfer, self.common.latest);
         self.common.timers.is_due = true;
     }
 
@@ -236,15 +238,22 @@ impl Node {
             leader_api,
             now: self.common.latest,
         };
-        if let Some(FramesRequest { from, asset, first }) =
-            session
-                .copier
-                .poll_request(&session.plan, peers, wanted, frames)
+        if let Some(FramesRequest {
+            from,
+            asset,
+            first,
+            bytes,
+        }) = session
+            .copier
+            .poll_request(&session.plan, peers, wanted, frames)
         {
             let (track, first) = asset.address(first);
-            self.common
-                .outputs
-                .push_back(Output::Fetch(Fetch::Frames { from, track, first }));
+            self.common.outputs.push_back(Output::Fetch(Fetch::Frames {
+                from,
+                track,
+                first,
+                bytes,
+            }));
         }
         session.copier.poll_timeout()
     }

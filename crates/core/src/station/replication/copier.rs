@@ -1,16 +1,18 @@
 //! Fetching of the packets that a node has not heard on air.
 //!
-//! Packets are fetched in play order, one request at a time, so that copying never starves the stream. The copier also remembers which
-//! nodes have failed to deliver, from which the leader concludes that packets are lost.
+//! Packets are fetched in play order, one small piece at a time, so that copying never starves the stream. A request has no deadline here:
+//! whoever makes it reports a failure when it stalls. The copier also remembers which nodes have failed to deliver, from which the leader
+//! concludes that packets are lost.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::missing::{Missing, Wanted, lacking, missing_behind, missing_music, missing_voices};
 use super::peers::Peers;
+use super::pieces::{Pieces, Transfer};
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, Loss};
-use crate::station::released;
 use crate::station::timeline::Span;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::frames::Frames;
@@ -19,8 +21,6 @@ use lanradio_wire::{FrameIndex, NodeId};
 
 /// The frames that a standby must hold in order to be eligible: 5 s.
 pub const ELIGIBLE_FRAMES: u64 = 250;
-/// How long to wait for a response.
-const FETCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after a response without new packets.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The pause between attempts to recover a song that the leader has given up on.
@@ -31,17 +31,8 @@ const MAX_CANDIDATES: usize = 64;
 const MAX_FAILURES: u8 = 3;
 /// After this many failed requests the encoder counts as unreachable: 2 s if it refuses connections.
 const MAX_OWNER_FAILURES: u8 = 20;
-
-/// The part of the station's music that a node wants to hold.
-#[derive(Clone, Copy, Debug)]
-pub struct Wanted {
-    /// The frame that goes on air next.
-    pub position: FrameIndex,
-    /// The first frame to copy.
-    pub from: FrameIndex,
-    /// One past the last frame to copy; `None` for everything that is encoded.
-    pub until: Option<FrameIndex>,
-}
+/// The encoder also counts as unreachable once its requests have been failing for this long, as they do behind a firewall.
+const OWNER_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// A request for packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,29 +43,25 @@ pub struct FramesRequest {
     pub asset: Asset,
     /// The first packet that is missing.
     pub first: u64,
-}
-
-/// The first packet that this node lacks of an asset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Missing {
-    asset: Asset,
-    first: u64,
-    encoder: NodeId,
-    is_growing: bool,
+    /// The size of the piece.
+    pub bytes: usize,
 }
 
 /// The failed requests for one missing packet, by node.
 #[derive(Debug)]
 struct Failures {
     missing: Missing,
+    /// When the first request failed.
+    since: Instant,
     counts: BTreeMap<SocketAddr, u8>,
 }
 
 /// Fetches packets.
 #[derive(Debug, Default)]
 pub struct Copier {
-    /// The request that is under way, with its deadline.
-    pending: Option<(Missing, SocketAddr, Instant)>,
+    /// The request that is under way.
+    pending: Option<(Missing, SocketAddr)>,
+    pieces: Pieces,
     last: Option<Asset>,
     retry_at: Option<Instant>,
     /// Nothing was missing at the last check, so the next one waits until this time. It sets no timer of its own.
@@ -84,11 +71,12 @@ pub struct Copier {
 }
 
 impl Copier {
-    /// Completes the pending request. `has_new` says whether it brought new packets.
-    pub fn handle_response(&mut self, has_new: bool, now: Instant) {
-        let Some((missing, from, _)) = self.pending.take() else {
+    /// Completes the pending request. `has_new` says whether it brought new packets. `transfer` is `None` if it has failed.
+    pub fn handle_response(&mut self, has_new: bool, transfer: Option<Transfer>, now: Instant) {
+        let Some((missing, from)) = self.pending.take() else {
             return;
         };
+        self.pieces.handle_response(from, transfer, now);
         if has_new {
             self.failures.remove(&missing.asset);
             self.recover_at = None;
@@ -103,6 +91,7 @@ impl Copier {
         }
         let new = Failures {
             missing,
+            since: now,
             counts: BTreeMap::new(),
         };
         let count = self
@@ -129,11 +118,8 @@ impl Copier {
         frames: &dyn Frames,
     ) -> Option<FramesRequest> {
         let now = peers.now;
-        if let Some((.., deadline)) = self.pending {
-            if now < deadline {
-                return None;
-            }
-            self.handle_response(false, now);
+        if self.pending.is_some() {
+            return None;
         }
         self.retry_at.take_if(|at| now >= *at);
         if self.retry_at.is_some() || self.idle_until.is_some_and(|until| now < until) {
@@ -144,27 +130,28 @@ impl Copier {
             self.idle_until = Some(now + RETRY_DELAY * weight);
             return None;
         };
-        let holders = peers
-            .holders(plan, missing.asset, missing.encoder)
-            .into_iter();
-        let Some(from) = holders.min_by_key(|holder| self.failures(missing.asset, *holder)) else {
+        let Some(from) = self.choose_holder(plan, peers, missing) else {
             self.retry_at = Some(now + RETRY_DELAY);
             return None;
         };
-        self.pending = Some((missing, from, now + FETCH_TIMEOUT));
+        self.pending = Some((missing, from));
         self.last = Some(missing.asset);
         Some(FramesRequest {
             from,
             asset: missing.asset,
             first: missing.first,
+            bytes: self.pieces.next_bytes(from, now),
         })
     }
 
     /// When to call [`Copier::poll_request`] again at the latest.
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.pending
-            .map(|(.., deadline)| deadline)
-            .or(self.retry_at)
+        self.retry_at
+    }
+
+    /// For how long the pieces that are being copied may hold up the music on a slow link.
+    pub fn queueing_delay(&self, now: Instant) -> Duration {
+        self.pieces.slowest(now)
     }
 
     /// Whether more of an entry's asset may still arrive here: it is being encoded, or some node may deliver it.
@@ -207,9 +194,13 @@ impl Copier {
     }
 
     fn is_unreachable(&self, peers: Peers<'_>, asset: Asset, encoder: NodeId) -> bool {
-        peers
-            .api(encoder)
-            .is_none_or(|api| self.failures(asset, api) >= MAX_OWNER_FAILURES)
+        let Some(api) = peers.api(encoder) else {
+            return true;
+        };
+        let failures = self.failures(asset, api);
+        let is_overdue = |known: &Failures| peers.now.since(known.since) >= OWNER_TIMEOUT;
+        failures >= MAX_OWNER_FAILURES
+            || failures >= MAX_FAILURES && self.failures.get(&asset).is_some_and(is_overdue)
     }
 
     fn has_untried_holder(
@@ -229,6 +220,22 @@ impl Copier {
             .get(&asset)
             .and_then(|known| known.counts.get(&from));
         known.copied().unwrap_or(0)
+    }
+
+    /// The holder that has failed least often; among equals, one that has just delivered.
+    ///
+    /// A leader that answers is asked again although it has nothing yet. It is copying the same packets and needs them first, so its
+    /// followers must not compete with it for the encoder's link.
+    fn choose_holder(&self, plan: &Plan, peers: Peers<'_>, missing: Missing) -> Option<SocketAddr> {
+        let holders = peers.holders(plan, missing.asset, missing.encoder);
+        holders.into_iter().min_by_key(|holder| {
+            let failures = self.failures(missing.asset, *holder);
+            let latest = self.pieces.latest(*holder, peers.now);
+            let is_awaited_leader =
+                Some(*holder) == peers.leader_api && latest.is_some() && failures < MAX_FAILURES;
+            let has_delivered = latest.is_some_and(|transfer| transfer.bytes > 0);
+            (!is_awaited_leader, failures, !has_delivered)
+        })
     }
 
     fn choose(
@@ -348,146 +355,4 @@ impl Copier {
             })
         })
     }
-}
-
-/// The first asset in play order that this node lacks.
-pub fn first_missing(
-    plan: &Plan,
-    me: NodeId,
-    wanted: Wanted,
-    frames: &dyn Frames,
-) -> Option<Asset> {
-    missing_music(plan, me, wanted, frames)
-        .next()
-        .map(|missing| missing.asset)
-}
-
-fn missing_music<'a>(
-    plan: &'a Plan,
-    me: NodeId,
-    wanted: Wanted,
-    frames: &'a dyn Frames,
-) -> impl Iterator<Item = Missing> + 'a {
-    let scheduled = plan
-        .timeline
-        .spans_from(wanted.from)
-        .filter_map(move |span| {
-            let (asset, from) = span.packet_at(wanted.from)?;
-            let Some(entry) = plan.entry_of(asset) else {
-                return missing_superseded(plan, span, (asset, from), frames);
-            };
-            let length = if span.joint().is_some() {
-                span.frames
-            } else {
-                entry.frames()
-            };
-            let missing = lacking(entry, (asset, length), from, me, frames)?;
-            let until = wanted.until.and_then(|until| span.packet_at(until));
-            until
-                .is_none_or(|(_, until)| missing.first < until)
-                .then_some(missing)
-        });
-    let queue = plan.queue();
-    // The beginning of a radio may be gone, so the cued frame is fetched directly.
-    let cued = queue
-        .cued()
-        .and_then(|(id, from)| Some((queue.get(id)?, from)));
-    let cued = cued.and_then(|(entry, from)| {
-        lacking(
-            entry,
-            (Asset::Audio(entry.encoding), entry.frames()),
-            from,
-            me,
-            frames,
-        )
-    });
-    let later = queue.encoded_ahead().flat_map(move |entry| {
-        entry
-            .assets()
-            .filter_map(move |asset| lacking(entry, asset, 0, me, frames))
-    });
-    scheduled.chain(
-        cued.into_iter()
-            .chain(later)
-            .take_while(move |_| wanted.until.is_none()),
-    )
-}
-
-/// The missing packets of a superseded encoding. A scheduled song that is re-encoded plays its old packets, which only the timeline names.
-fn missing_superseded(
-    plan: &Plan,
-    span: &Span,
-    (asset, from): (Asset, u64),
-    frames: &dyn Frames,
-) -> Option<Missing> {
-    let entry = plan
-        .queue()
-        .get(span.entry()?)
-        .filter(|_| !released::reuses_encoding_ids(plan))?;
-    let end = span.packet_at(span.first)?.1 + span.frames?;
-    let first = from + asset.held_from(from, frames);
-    (first < end).then_some(Missing {
-        asset,
-        first,
-        encoder: entry.owner,
-        is_growing: false,
-    })
-}
-
-fn missing_voices<'a>(
-    plan: &'a Plan,
-    me: NodeId,
-    from: FrameIndex,
-    frames: &'a dyn Frames,
-) -> impl Iterator<Item = Missing> + 'a {
-    plan.timeline
-        .overlay()
-        .voices_from(from)
-        .filter_map(move |voice| {
-            let first = frames.held_from(voice.id, 0);
-            let is_missing = voice.owner != me && voice.frames.is_none_or(|all| first < all);
-            is_missing.then_some(Missing {
-                asset: Asset::Audio(voice.id),
-                first,
-                encoder: voice.owner,
-                is_growing: voice.frames.is_none(),
-            })
-        })
-}
-
-/// The missing parts of scheduled songs that the timeline does not play: their other joints, and the part before this node joined. They are
-/// fetched last, for residents and for users who want the whole file.
-fn missing_behind<'a>(
-    plan: &'a Plan,
-    me: NodeId,
-    position: FrameIndex,
-    frames: &'a dyn Frames,
-) -> impl Iterator<Item = Missing> + 'a {
-    let finished = plan
-        .scheduled(position)
-        .filter(|entry| entry.frames().is_some());
-    finished.flat_map(move |entry| {
-        entry
-            .assets()
-            .filter_map(move |asset| lacking(entry, asset, 0, me, frames))
-    })
-}
-
-/// The first packet from `from` on that this node lacks of an entry's asset, unless it has encoded the entry itself.
-fn lacking(
-    entry: &Entry,
-    (asset, length): (Asset, Option<u64>),
-    from: u64,
-    me: NodeId,
-    frames: &dyn Frames,
-) -> Option<Missing> {
-    let encoder = entry.packets.as_ref()?.encoder;
-    let first = from + asset.held_from(from, frames);
-    let is_missing = encoder != me && length.is_none_or(|length| first < length);
-    is_missing.then_some(Missing {
-        asset,
-        first,
-        encoder,
-        is_growing: length.is_none(),
-    })
 }

@@ -247,7 +247,7 @@ impl Pair {
                     listener.shelf.insert(track, k, &payload);
                 }
                 let now = listener.clock.local(self.now_us);
-                listener.engine.handle_frames(came, now);
+                listener.engine.handle_frames(came, None, now);
                 self.wake(LISTENER);
             }
         }

@@ -4,7 +4,6 @@ use std::net::SocketAddr;
 
 use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
-use lanradio_wire::TrackId;
 
 use crate::simulator::host::Host;
 use crate::simulator::world::{What, World};
@@ -56,24 +55,6 @@ impl World {
         {
             self.violate("S9", format!("{} rejects a plan: {error}", errand.host));
         }
-        self.wake_if_awake(errand.host);
-    }
-
-    pub(crate) fn copy(&mut self, errand: Errand, track: TrackId, first: u64) {
-        if !self.is_same_process(errand) {
-            return;
-        }
-        let reached = self.is_reachable(errand) && !self.stingy.contains(&errand.holder);
-        let copied = self.hosts[errand.holder].shelf.copy_from(track, first, 500);
-        let came = reached && !copied.is_empty();
-        let host = &mut self.hosts[errand.host];
-        if came {
-            for (k, payload) in (first..).zip(copied) {
-                host.shelf.insert(track, k, &payload);
-            }
-        }
-        let now = host.clock.local(self.now_us);
-        host.engine.handle_frames(came, now);
         self.wake_if_awake(errand.host);
     }
 

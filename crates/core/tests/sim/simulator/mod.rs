@@ -1,7 +1,7 @@
 //! The parts of a simulated run, and the invariants that every run checks.
 //!
 //! * `world`: hosts and clocks. A seed repeats a run byte for byte
-//! * `network`, `errands`: datagrams and HTTP requests between hosts; `links`: the rates and queues that they share
+//! * `network`, `errands`, `pieces`: datagrams and HTTP requests between hosts; `links`: the rates and queues that they share
 //! * `excuses`: the violations that are tolerated, and how often
 //! * `faults`: failures of machines and links; `adversary`: deliberate attacks
 //! * `host`: one machine, with its node, its player and its frames; `source`: its files and its encoder
@@ -23,6 +23,7 @@ pub(crate) mod liveness;
 pub(crate) mod multicast;
 pub(crate) mod network;
 pub(crate) mod outputs;
+pub(crate) mod pieces;
 pub(crate) mod scheduler;
 pub(crate) mod source;
 pub(crate) mod teller;

@@ -64,9 +64,14 @@ impl World {
                 let errand = self.errand(number, from);
                 self.later(What::Plan(errand, request));
             }
-            Output::Fetch(Fetch::Frames { from, track, first }) => {
+            Output::Fetch(Fetch::Frames {
+                from,
+                track,
+                first,
+                bytes,
+            }) => {
                 let errand = self.errand(number, from);
-                self.later(What::Frames(errand, track, first));
+                self.request_piece(errand, track, first, bytes);
             }
             Output::Propose { to, format, bytes } => {
                 let errand = self.errand(number, to);

@@ -10,7 +10,7 @@ use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::keys::Key;
-use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId};
 
 use crate::simulator::adversary::Adversary;
 use crate::simulator::checks::{Checks, Violation};
@@ -20,6 +20,7 @@ use crate::simulator::host::{GROUP, Host, LocalClock, config};
 use crate::simulator::links::Links;
 use crate::simulator::multicast::Multicast;
 use crate::simulator::network::Network;
+use crate::simulator::pieces::Piece;
 use crate::simulator::scheduler::Scheduler;
 pub(crate) use crate::simulator::source::Feed;
 use crate::simulator::source::Streamed;
@@ -36,7 +37,7 @@ pub(crate) struct Packet {
     pub(crate) arrived_us: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) enum What {
     Arrive(usize, Packet),
     Wake(usize),
@@ -49,7 +50,7 @@ pub(crate) enum What {
         to: usize,
     },
     Plan(Errand, PlanRequest),
-    Frames(Errand, TrackId, u64),
+    Piece(Box<Piece>),
     Proposal(Errand, ProposalFormat, Vec<u8>),
     Streamed(Errand, Streamed),
     Encode(Errand),
@@ -364,7 +365,7 @@ impl World {
             }
             What::Beacon { .. } => {}
             What::Plan(errand, request) => self.copy_plan(errand, request),
-            What::Frames(errand, track, first) => self.copy(errand, track, first),
+            What::Piece(piece) => self.advance_piece(piece),
             What::Proposal(errand, format, bytes) => self.propose(errand, format, &bytes),
             What::Streamed(errand, streamed) => self.stream(errand, &streamed),
             What::Encode(errand) => self.encode(errand),

@@ -28,10 +28,8 @@ use lanradio_wire::time::Instant;
 use uploads::Encoded;
 pub(super) use uploads::Uploads;
 
-/// The timeout of a request, in addition to its transfer time.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
-/// The transfer time is calculated for this rate.
-const SLOWEST_BYTES_PER_SECOND: u32 = 100_000;
+/// How long the request for a sound may make no progress.
+const STALL_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long rooms have to fetch a new sound before a warning names them.
 const COPIED_WITHIN: Duration = Duration::from_secs(10);
 
@@ -302,13 +300,12 @@ impl Sounds {
 
 /// The request for a sound's file.
 fn request_for(sound: &Sound, peer: Peer, key: u64) -> Job {
-    let transfer = Duration::from_secs((sound.bytes / SLOWEST_BYTES_PER_SECOND).into());
     Job {
         key,
         addr: peer.addr,
         path: format!("/api/v1/schedule/sounds/{}", sound.id),
         body: None,
         limit_bytes: sound.bytes as usize,
-        timeout: ANSWER_WITHIN + transfer,
+        timeout: STALL_TIMEOUT,
     }
 }

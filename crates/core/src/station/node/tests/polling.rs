@@ -155,7 +155,7 @@ impl Pair {
             Output::Fetch(Fetch::Frames { first, .. }) if self.air.unicast => {
                 // As many frames as fit into one response.
                 self.copy.0.extend(*first..FRAMES.min(first + 800));
-                self.node.handle_frames(true, now);
+                self.node.handle_frames(true, None, now);
             }
             _ => {}
         }

@@ -274,7 +274,7 @@ fn artwork_is_copied_once_its_song_could_begin_and_skipped_if_nobody_has_it() {
         theirs.label.cover = Some(cover);
         leader.is_offered(format, &[theirs], false).unwrap();
         let asked = |leader: &mut Bench, came| {
-            leader.node.handle_frames(came, leader.now);
+            leader.node.handle_frames(came, None, leader.now);
             leader.run_until(leader.now + Duration::from_millis(110));
             let asked = leader
                 .log
@@ -292,7 +292,7 @@ fn artwork_is_copied_once_its_song_could_begin_and_skipped_if_nobody_has_it() {
         leader.stock(5, 500);
         for _ in 0..3 {
             assert_eq!(asked(&mut leader, true), (cover.id, COVER));
-            leader.node.handle_frames(false, leader.now);
+            leader.node.handle_frames(false, None, leader.now);
         }
         assert_eq!(asked(&mut leader, false), (track(5), 500));
         leader.stock(5, 700);

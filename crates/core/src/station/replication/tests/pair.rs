@@ -257,7 +257,7 @@ impl Pair {
                     self.bytes += bytes.len();
                 }
             }
-            Output::Fetch(Fetch::Frames { .. }) => sender.handle_frames(false, now),
+            Output::Fetch(Fetch::Frames { .. }) => sender.handle_frames(false, None, now),
             Output::Propose { format, bytes, .. } => {
                 receiver.handle_proposal(format, &bytes, now).unwrap();
                 self.bytes += bytes.len();
