@@ -77,9 +77,10 @@ impl Player {
     fn holes(&self, from: FrameIndex, first: FrameIndex, now: Instant) -> Vec<Missing> {
         let tunes_in = matches!(self.phase, Phase::Joining { .. }) && self.awaited.is_none();
         let overdue_after = OVERDUE_AFTER.min(self.wait() / 2);
+        // While the stream arrives, later frames are in a queue behind it. Their repairs would wait in the same queue, and lengthen it.
+        let is_silent = now.since(self.streamed_at) >= overdue_after;
         let overdue = self.index_at(now - overdue_after);
-        let last_sent = self.leader_next.and_then(|next| next.0.checked_sub(1));
-        let latest = self.high.max(overdue).max(last_sent.map(FrameIndex));
+        let latest = self.last_sent().max(overdue.filter(|_| is_silent));
         let (Some(latest), Some(due)) = (latest, self.index_at(now + MAX_AHEAD)) else {
             return Vec::new();
         };
@@ -106,6 +107,12 @@ impl Player {
                 (play_at > now).then_some(missing)
             })
             .collect()
+    }
+
+    /// The newest frame that is known to have been on air.
+    fn last_sent(&self) -> Option<FrameIndex> {
+        let named = self.leader_next.and_then(|next| next.0.checked_sub(1));
+        self.high.max(named.map(FrameIndex))
     }
 
     /// The usual spread of arrival times above the minimum delay, capped to leave time for a repair request.
@@ -140,7 +147,7 @@ impl Player {
             .frames
             .info(low)
             .is_some_and(|info| info.via != Via::Stream);
-        let high = self.high.filter(|_| is_fetched)?;
+        let high = self.last_sent().filter(|_| is_fetched)?;
         let first = self.first_in_time(self.now - FRAME)?.max(low);
         let mut missing = 0;
         let mut in_a_row = 0;

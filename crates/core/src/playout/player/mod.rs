@@ -223,6 +223,8 @@ pub struct Player {
     announce: bool,
     announced_track: Option<TrackInfo>,
     heard_at: Instant,
+    /// When the last frame arrived in the stream.
+    streamed_at: Instant,
     /// When the computer woke from sleep, until the stream reaches it again.
     woke_at: Option<Instant>,
     /// After sleep, the frames that play before this time are muted.
@@ -264,6 +266,7 @@ impl Player {
             announce: false,
             announced_track: None,
             heard_at: Instant::default(),
+            streamed_at: Instant::default(),
             woke_at: None,
             held_until: None,
             station_buffer: None,

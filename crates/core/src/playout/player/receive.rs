@@ -302,6 +302,7 @@ impl Player {
         let streamed = head.via == Via::Stream;
         if streamed {
             self.probation.clear();
+            self.streamed_at = self.streamed_at.max(head.arrived);
         }
         if index < self.next().unwrap_or(self.floor) {
             return self.keep_old(&head, payload);

@@ -326,12 +326,31 @@ impl NackScheduler {
         }
         if is_first {
             self.excess_requests = self.excess_requests.saturating_sub(REQUESTS_PER_REPAIR);
+            self.await_later_answers(index, (holder, last_asked_at), now);
         }
         if let Some(known) = self.holders.get_mut(&holder) {
             known.reset_timeouts();
             known.answered_me_at = now;
         }
         Some(now.since(first_asked_at))
+    }
+
+    /// Postpones the repetitions for the frames that follow `answered` in its request, much as TCP restarts its timer (RFC 6298 section
+    /// 5.3). A holder answers in order, so on a slow link those frames are still in the queue, and a repetition would only lengthen it.
+    fn await_later_answers(
+        &mut self,
+        answered: FrameIndex,
+        (holder, asked_at): (SocketAddr, Instant),
+        now: Instant,
+    ) {
+        let previous = self.holders.get(&holder).map(|known| known.answered_me_at);
+        let spacing = now.since(previous.map_or(asked_at, |at| at.max(asked_at)));
+        let overdue_at = now + (spacing * 3 / 2).min(MAX_RTO);
+        for (_, wanted) in self.wanted.range_mut(answered..) {
+            if wanted.asked_at.is_some_and(|(_, at)| at == asked_at) {
+                wanted.ask_at = wanted.ask_at.map(|at| at.max(overdue_at));
+            }
+        }
     }
 
     /// When the next request is due.
