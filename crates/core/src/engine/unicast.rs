@@ -392,6 +392,12 @@ impl Engine {
             .collect();
         if matches!(message, Message::Goodbye(_)) {
             to.extend(self.unicast.last_leader);
+        } else if matches!(message, Message::Ask(_)) {
+            // A candidate sends these nodes a copy of its own. Each further one would be answered too.
+            let roster = self.node.roster();
+            for heir in roster.heirs().iter().filter_map(|heir| roster.get(*heir)) {
+                to.remove(&heir.addr);
+            }
         } else if is_forwarded(message) {
             to.extend(self.node.leader().map(|(_, addr)| addr));
         }

@@ -18,8 +18,9 @@ fn clock_error_us(world: &World, host: usize) -> i64 {
     shown(host) - shown(world.leaders()[0])
 }
 
+/// The first half second is left out: a room starts to play while a few of the repairs that it has requested to tune in are still to come.
 fn assert_no_gap(world: &World, host: usize) {
-    let mut heard = world.hosts[host].heard.iter();
+    let mut heard = world.hosts[host].heard[25..].iter();
     assert!(
         heard.all(|heard| matches!(heard, Heard::Played(..))),
         "{host} has a gap\n{}",
@@ -64,7 +65,7 @@ fn rooms_with_half_a_megabit_each_take_over_without_a_gap() {
         let queue_ms = world.pick(&[100, 400]);
         let rooms = Vec::from_iter((0..=standbys).map(|n| world.add_listener(n < standbys)));
         if world.random(2) == 0 {
-            let link = Link::new(500 * standbys, queue_ms);
+            let link = Link::new(500 * rooms.len() as u64, queue_ms);
             world.links.limit(sender, Direction::Up, link);
         } else {
             for room in &rooms {
@@ -80,5 +81,35 @@ fn rooms_with_half_a_megabit_each_take_over_without_a_gap() {
             assert_no_gap(&world, room);
         }
         assert!(world.violations.is_empty(), "{}", world.told());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn standbys_elect_a_leader_while_downloads_fill_their_queues() {
+    for seed in seeds(12, 120) {
+        let mut world = World::new(seed);
+        let sender = world.add_sender(&Feed::of(&[3_000]));
+        let rooms = [(); 3].map(|()| world.add_listener(true));
+        world.run_for(10 * SECOND);
+        for room in rooms {
+            world
+                .links
+                .limit(room, Direction::Down, Link::new(2_000, 170));
+            world.download(room, Direction::Down, 60 * SECOND);
+        }
+        let crashes_after = 10 * SECOND + world.random(SECOND);
+        world.run_for(crashes_after);
+        world.strike(&Fault::Crash(sender));
+        world.run_for(5 * SECOND);
+        assert_eq!(world.leaders().len(), 1, "{}", world.told());
+        for room in rooms {
+            assert!(
+                !world.hosts[room].engine.node().is_solo(),
+                "{}",
+                world.told()
+            );
+            assert_no_gap(&world, room);
+        }
     }
 }

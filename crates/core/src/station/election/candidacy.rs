@@ -2,7 +2,8 @@
 //!
 //! The candidate first asks whether the others would vote for it. This pre-vote disturbs nobody, and any node that has just heard the
 //! leader refuses. Only then does it ask for votes in a new term. Covers are on air meanwhile, so there is no hurry. If nobody answers and
-//! the quorum is 1, the survivor continues alone.
+//! the quorum is 1, the survivor continues alone. A candidate that can hear other nodes waits longer for an answer, because on a slow link
+//! they would otherwise all continue alone, and their streams would keep that link full.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -28,6 +29,8 @@ const COPIES_MS: [u64; 5] = [0, 8, 15, 40, 70];
 pub(in crate::station) const ROUND: Duration = Duration::from_millis(30);
 /// How long it waits while nobody has refused and the quorum is incomplete.
 const LONG_ROUND: Duration = Duration::from_millis(100);
+/// The longest wait for a first answer. It exceeds the round trip of any link that can carry the music.
+const MAX_ROUND: Duration = Duration::from_millis(800);
 /// The delay after a refused pre-vote. All retry delays are random, or two candidates would keep colliding.
 const RETRY_REFUSED_MS: RangeInclusive<u64> = 30..=70;
 /// The delay after an unanswered pre-vote.
@@ -54,6 +57,8 @@ pub(in crate::station) struct Election {
     phase: Phase,
     /// The highest term counter that a voter has reported.
     highest_counter: u32,
+    /// How long a round waits for its first answer. It is zero until another node has been heard, and doubles with each unanswered round.
+    answer_timeout: Duration,
     wake_at: Option<Instant>,
 }
 
@@ -118,9 +123,16 @@ impl Election {
         random: &mut Random,
         now: Instant,
     ) -> Option<Action> {
+        let answer_timeout = self.answer_timeout;
+        if let Phase::Asking(ballot) = &self.phase
+            && ballot.is_unanswered()
+            && now >= ballot.ends_at(followed.quorum, answer_timeout)
+        {
+            self.answer_timeout = (answer_timeout * 2).min(MAX_ROUND);
+        }
         let is_vote = match &self.phase {
             &Phase::Won { counter, asked_at } => return Some(Action::Lead { counter, asked_at }),
-            Phase::Asking(ballot) if now < ballot.ends_at(followed.quorum) => {
+            Phase::Asking(ballot) if now < ballot.ends_at(followed.quorum, answer_timeout) => {
                 return self.repeat_request(view, followed, now);
             }
             Phase::Asking(ballot) if ballot.is_unopposed(followed.quorum) => {
@@ -165,6 +177,11 @@ impl Election {
     /// Call this after [`Action::Alone`] if the node plays solo without a term. It keeps sending pre-votes, in case others return.
     pub(in crate::station) fn handle_solo(&mut self, random: &mut Random, now: Instant) {
         self.rest(now + random.wait_ms(RETRY_UNANSWERED_MS));
+    }
+
+    /// Records that another node has been heard since the leader fell silent. An answer can be expected, even if it is slow.
+    pub(in crate::station) fn handle_other_node(&mut self) {
+        self.answer_timeout = self.answer_timeout.max(LONG_ROUND);
     }
 
     /// Counts a voter's response to the current round.
@@ -263,9 +280,11 @@ impl Election {
         let copies = COPIES_MS.map(|ms| ballot.asked_at + Duration::from_millis(ms));
         let due = copies.iter().filter(|at| now >= **at).count();
         let is_new = due > std::mem::replace(&mut ballot.copies_sent, due);
-        let ends_at = ballot.ends_at(followed.quorum);
+        let ends_at = ballot.ends_at(followed.quorum, self.answer_timeout);
         self.wake_at = Some(copies.get(due).map_or(ends_at, |at| ends_at.min(*at)));
-        is_new.then_some(Action::Send(VoteRequest {
+        // One refusal decides a pre-vote, so further copies would only load the network.
+        let is_lost = ballot.round == Round::PreVote && ballot.is_refused;
+        (is_new && !is_lost).then_some(Action::Send(VoteRequest {
             station: view.station,
             node: view.node,
             term: followed.term,
@@ -321,14 +340,24 @@ impl Ballot {
         self.granted.len() + 1
     }
 
-    fn ends_at(&self, quorum: u16) -> Instant {
-        let needs_more = self.agreed() < usize::from(quorum) && !self.is_refused;
-        self.asked_at + if needs_more { LONG_ROUND } else { ROUND }
+    fn ends_at(&self, quorum: u16, answer_timeout: Duration) -> Instant {
+        let length = if self.agreed() < usize::from(quorum) && !self.is_refused {
+            LONG_ROUND
+        } else if self.is_unanswered() {
+            answer_timeout.max(ROUND)
+        } else {
+            ROUND
+        };
+        self.asked_at + length
+    }
+
+    fn is_unanswered(&self) -> bool {
+        !self.is_refused && self.granted.is_empty()
     }
 
     /// True if nobody answered a pre-vote, and the quorum needs no other node.
     fn is_unopposed(&self, quorum: u16) -> bool {
-        self.round == Round::PreVote && !self.is_refused && self.granted.is_empty() && quorum <= 1
+        self.round == Round::PreVote && self.is_unanswered() && quorum <= 1
     }
 
     /// The delay before the next attempt, once this round has ended; `None` if the vote may follow. `is_free` is false if the

@@ -69,6 +69,7 @@ impl Follower {
         from: SocketAddr,
         request: &VoteRequest,
     ) {
+        self.election.handle_other_node();
         let stance = Stance::Following {
             followed: self.followed(node),
             is_asking: self.election.is_asking(),
@@ -88,6 +89,7 @@ impl Follower {
         from: SocketAddr,
         response: &VoteResponse,
     ) {
+        self.election.handle_other_node();
         let followed = self.followed(node);
         match self.election.handle_response(response, &followed) {
             Some(Outcome::NewerPlan) if response.http_port != 0 => {

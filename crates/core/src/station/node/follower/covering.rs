@@ -31,6 +31,8 @@ use lanradio_wire::{FRAME, FrameIndex, Slot};
 pub(super) const COVER_HOLD_OFF: Duration = Duration::from_millis(20);
 /// How long after its due time a live frame is covered. It exceeds the time for which a leader waits for samples.
 const COVERED_AFTER: Duration = Duration::from_millis(60);
+/// A cover waits for frames that copying has delayed, but for no more than the buffer divided by this.
+const MAX_QUEUEING_DIVISOR: u32 = 5;
 
 impl Follower {
     /// Sends the missing frames, if this node is responsible for them. Returns the next deadline.
@@ -77,20 +79,24 @@ impl Follower {
 
     /// When this node should cover a frame; `None` if the frame is not planned.
     fn missing_at(&self, node: &Common, index: FrameIndex) -> Option<Instant> {
+        // Packets that wait behind a piece are not missing, whether they are the leader's or an earlier heir's. Covers would add to the queue.
+        let queueing = node.session.copier.queueing_delay(node.latest);
+        let queueing =
+            Some(queueing.min(self.buffer / MAX_QUEUEING_DIVISOR)).filter(|delay| *delay > FRAME);
         let delay = match self.cover_state {
             // A solo node has no leader to duplicate, and must leave no gap if the leader returns, so it does not wait an extra frame.
             CoverState::Solo(_) => GUARD,
             CoverState::Listening if node.session.plan.timeline.is_live_at(index) => {
                 COVERED_AFTER + GUARD
             }
-            _ => FRAME + GUARD,
+            _ => queueing.unwrap_or(FRAME) + GUARD,
         };
         let due = self.clock()?.local(node.session.plan.timeline.slot(index)?);
         let mut at = due + delay;
         if !node.has(Flaw::CoversBesideWinner) {
             at = at.max(self.covers_from);
         }
-        Some(at + RANK_STEP * node.rank() as u32)
+        Some(at + queueing.unwrap_or(RANK_STEP) * node.rank() as u32)
     }
 
     fn begin_covering(&mut self, node: &mut Common, first: FrameIndex) {

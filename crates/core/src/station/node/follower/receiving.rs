@@ -81,6 +81,9 @@ impl Follower {
             node.refuse(Rejection::Frame, None);
             return if solo { SOLO } else { by_term };
         }
+        if stands_in {
+            self.election.handle_other_node();
+        }
         // Any packet of a frame suppresses covers of it (trace 11).
         if solo {
             if arrived.since(self.heard_at) < CLAIM_AFTER {
