@@ -247,6 +247,9 @@ impl ResidentService {
                 (resume::Output::Send(message), _) => {
                     site.send(Destination::All, Body::Resume(message))
                 }
+                (resume::Output::SendTo(addr, message), _) => {
+                    site.send(Destination::Node(addr), Body::Resume(message))
+                }
                 (resume::Output::Write(key, value), _) => {
                     if let Err(refusal) = site.write(vec![(key, Some(value))]) {
                         self.outputs.push_back(Output::Refused(refusal.to_string()));

@@ -349,7 +349,8 @@ fn side_with_more_rooms_wins_behind_an_access_point() {
             let expected = if building_pauses { 0..1 } else { 198..203 };
             assert!(
                 expected.contains(&audible),
-                "round {round}: {audible} frames"
+                "round {round}: {audible} frames: {:#?}",
+                world[room].lines
             );
         }
     }

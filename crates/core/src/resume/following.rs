@@ -106,7 +106,7 @@ impl Resumer {
         };
         let is_elsewhere = claim.is_some_and(|claim| claim.station != airing.station);
         let has_other = node.other_station().is_some() || is_elsewhere || rival.is_some();
-        if !(node.is_established() && (has_other || node.has_rival_leader())) {
+        if !(node.is_established() && (has_other || node.rival_leader().is_some())) {
             airing.contest = None;
             return node.yield_to(None);
         }
@@ -119,13 +119,19 @@ impl Resumer {
             .get_or_insert_with(|| Contest::new(side, now));
         let side = contest.side;
         if contest.poll_claim(now) {
-            self.outputs.push_back(Output::Send(Message::Claim {
+            let claim = Message::Claim {
                 station: self.name.clone(),
                 id: airing.station,
                 leader: node.config().node,
                 side,
-            }));
+            };
+            // An access point may hold multicast back for longer than the contest lasts.
+            if let Some(rival) = node.rival_leader() {
+                self.outputs.push_back(Output::SendTo(rival, claim.clone()));
+            }
+            self.outputs.push_back(Output::Send(claim));
         }
+        node.await_claim(claim.is_none());
         if let Some(claim) = &claim {
             contest.settle(node, claim);
         } else if is_resumed && has_other {

@@ -25,6 +25,7 @@ mod transitions;
 mod usage;
 
 use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::doubling_delay::DoublingDelay;
@@ -81,6 +82,8 @@ pub struct SiteView {
 pub enum Output {
     /// Send this to all nodes of the site.
     Send(Message),
+    /// Send this to one node of the site.
+    SendTo(SocketAddr, Message),
     /// Write this field of the site's document.
     Write(Key, Value),
     /// Run this job after the earlier ones, and pass the result to [`Resumer::handle_disk`].

@@ -3,6 +3,7 @@
 //! The station's own protocol compares only the number of supporters and whether a station is young. Rooms, users' commands and stored
 //! versions are compared over the site's protocol, and the result comes back here.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::roles::Role;
@@ -21,10 +22,20 @@ impl Node {
         self.common.heard_other().map(|other| other.station)
     }
 
-    /// Whether this leader has recently heard another leader of its station, and has led long enough to know its own followers.
-    pub(crate) fn has_rival_leader(&self) -> bool {
-        matches!(&self.role, Role::Leading(leader)
-            if leader.contact.is_some() && self.common.latest >= leader.founded_at + KNOWS_SIDE_AFTER)
+    /// The address of another leader of this station, once this one has led for long enough to know its own followers.
+    pub(crate) fn rival_leader(&self) -> Option<SocketAddr> {
+        let leader = self.role.leader()?;
+        let knows_side = self.common.latest >= leader.founded_at + KNOWS_SIDE_AFTER;
+        Some(leader.contact.as_ref().filter(|_| knows_side)?.addr)
+    }
+
+    /// Sets whether this leader is still waiting for the claim of another leader of this station.
+    pub(crate) fn await_claim(&mut self, awaits_claim: bool) {
+        if let Role::Leading(leader) = &mut self.role
+            && let Some(contact) = &mut leader.contact
+        {
+            contact.awaits_claim = awaits_claim;
+        }
     }
 
     /// Whether this node leads a station that is no longer young, and so yields to another only if it is told to.

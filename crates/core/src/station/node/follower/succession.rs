@@ -55,7 +55,12 @@ impl Follower {
         }
         let silent = arrived.since(self.heard_at) > SILENT_AFTER;
         let idle = self.is_idle && arrived.since(self.heard_at) <= CLAIM_AFTER_IDLE;
-        if self.quorum > 1 || silent && !idle || self.offered_to(term.leader) {
+        // The loser of a contest may still be heard after the winner has raised its term.
+        let is_superseded = self
+            .rival
+            .as_ref()
+            .is_some_and(|rival| rival.term > term && arrived.since(rival.since) < GRACE);
+        if self.quorum > 1 || silent && !idle && !is_superseded || self.offered_to(term.leader) {
             return Relation::Adopt;
         }
         let rival = match &mut self.rival {

@@ -16,8 +16,13 @@ const HURRIED_SLOTS: u64 = (HURRIED_HEARTBEAT.as_micros() / FRAME.as_micros()) a
 impl Leader {
     /// Sends a heartbeat to the group, or to one node that asked.
     pub(super) fn send_heartbeat(&mut self, node: &mut Common, to: Option<SocketAddr>) {
-        let beat = self.next_heartbeat(node, to);
-        node.send_control(to, Message::Heartbeat(Box::new(beat)));
+        let beat = Message::Heartbeat(Box::new(self.next_heartbeat(node, to)));
+        if to.is_none() {
+            for recipient in self.take_contest_recipients(node) {
+                node.send_control(Some(recipient), beat.clone());
+            }
+        }
+        node.send_control(to, beat);
     }
 
     /// Builds the next heartbeat, and counts it as sent.

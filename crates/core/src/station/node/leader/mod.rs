@@ -250,6 +250,12 @@ pub(super) struct Contact {
     won: bool,
     /// Whether this leader wins, if a comparison of rooms or users' commands has decided the contest.
     pub(super) verdict: Option<bool>,
+    /// The other leader's address.
+    pub(super) addr: SocketAddr,
+    /// The other leader has been heard since this one last sent it a heartbeat.
+    is_owed_heartbeat: bool,
+    /// This leader has made its claim, and the other's has not arrived yet.
+    pub(super) awaits_claim: bool,
 }
 
 /// The strength of a leader in a contest. The fields are compared in this order, and the stronger leader wins.

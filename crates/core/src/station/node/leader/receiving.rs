@@ -37,7 +37,7 @@ impl Leader {
         }
         match message {
             Message::Heartbeat(beat) if beat.station == node.config.station => {
-                self.handle_rival_heartbeat(node, beat, arrived)?
+                self.handle_rival_heartbeat(node, from, beat, arrived)?
             }
             Message::Heartbeat(beat) if !is_final(beat) => {
                 self.handle_other_station(node, from, beat, arrived)?;

@@ -4,7 +4,11 @@
 //! them can step down inaudibly. The followers decide which: each leader counts the heirs that have confirmed its heartbeats since the
 //! contact, and the one with more supporters stays. A lone node that returns has none (trace 4). With a quorum, the higher term wins at
 //! once. After a longer separation, a verdict from `rivals` replaces the count.
+//!
+//! A contest must be over before the followers of the lower term change sides, which they do after [`GRACE`]. A Wi-Fi access point can hold
+//! multicast back for longer than that, so each leader also sends its heartbeats to its heirs and its rival by unicast.
 
+use std::net::SocketAddr;
 use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 
@@ -22,6 +26,8 @@ use lanradio_wire::{FRAME, FrameIndex, Term};
 pub(super) const CONTEST: Duration = Duration::from_millis(60);
 /// Another leader is forgotten after this much silence.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
+/// After a long separation, a leader waits this long for its rival's claim before it steps down.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many frames a leader resends after raising its term: one packet may be in transit, and another is about to be.
 const RESENT_FRAMES: u64 = 2;
 /// A cover that is more than this many frames ahead of the due one shows that the leader's own clock is behind.
@@ -34,6 +40,7 @@ impl Leader {
     pub(super) fn handle_rival_heartbeat(
         &mut self,
         node: &mut Common,
+        from: SocketAddr,
         beat: &Heartbeat,
         arrived: Instant,
     ) -> Flow {
@@ -79,6 +86,8 @@ impl Leader {
                 }
                 contact.heard_at = now;
                 contact.other = other;
+                contact.addr = from;
+                contact.is_owed_heartbeat = true;
             }
             contact => {
                 tracing::debug!(other = %beat.term, "another leader of this station");
@@ -86,6 +95,9 @@ impl Leader {
                     since: now,
                     heard_at: now,
                     other,
+                    addr: from,
+                    is_owed_heartbeat: true,
+                    awaits_claim: false,
                     counted: false,
                     won: false,
                     verdict: None,
@@ -115,17 +127,33 @@ impl Leader {
             term: mine,
         };
         let wins = contact.verdict.unwrap_or(strength > contact.other);
+        // A rival that has dropped out of the roster has led for long enough to make a claim, which may be late.
+        let awaits_claim = contact.awaits_claim
+            && !node.session.roster.is_alive(contact.other.term.leader, now)
+            && now < contact.since + CLAIM_TIMEOUT;
         if counted && wins {
             let other = contact.other.term;
             if let Some(contact) = &mut self.contact {
                 contact.won = true;
             }
             self.raise_term(node, other);
-        } else if counted || now.since(contact.since) >= GRACE {
+        } else if !awaits_claim && (counted || now.since(contact.since) >= GRACE) {
             let reason = "the other part of the network has more listeners";
             return Break(deposed_by(beat, arrived, reason));
         }
         Continue(())
+    }
+
+    /// The nodes that get a unicast copy of the next heartbeat. The rival gets one for each of its own, so a forged heartbeat cannot direct
+    /// a flood at its source address.
+    pub(super) fn take_contest_recipients(&mut self, node: &Common) -> Vec<SocketAddr> {
+        let Some(contact) = &mut self.contact else {
+            return Vec::new();
+        };
+        let rival = std::mem::take(&mut contact.is_owed_heartbeat).then_some(contact.addr);
+        let roster = &node.session.roster;
+        let heirs = roster.heirs().iter().filter_map(|heir| roster.get(*heir));
+        heirs.map(|heir| heir.addr).chain(rival).collect()
     }
 
     /// The other leader's term, if this one has won against it.
