@@ -111,6 +111,8 @@ pub struct Roster {
     refused: Option<(IpAddr, Instant)>,
     /// Watermarks that arrive from this time on refer to the queue's current order.
     watermarks_from: Instant,
+    /// A watermark has moved since the leader's last heartbeat.
+    has_unconfirmed_watermark: bool,
     /// When the first other node was heard.
     first_heard_at: Option<Instant>,
 }
@@ -137,12 +139,14 @@ impl Roster {
             peer.name.clone_from(&hello.name);
         }
         peer.standing = hello.standing;
-        peer.held_to = hello.held_to.filter(|_| accepts_watermarks);
+        let held_to = hello.held_to.filter(|_| accepts_watermarks);
+        self.has_unconfirmed_watermark |= std::mem::replace(&mut peer.held_to, held_to) != held_to;
         if new { Heard::New } else { Heard::Again }
     }
 
     /// Handles a heartbeat, which adds the leader to the roster as a hello would.
     pub fn handle_leader(&mut self, beat: &Heartbeat, from: SocketAddr, now: Instant) {
+        self.has_unconfirmed_watermark = false;
         let accepts_watermarks = now >= self.watermarks_from;
         if let Some((peer, _)) = self.peer(beat.term.leader, from, now) {
             if peer.name != beat.name {
@@ -157,8 +161,14 @@ impl Roster {
     pub fn handle_held(&mut self, held: &Held, from: SocketAddr, now: Instant) {
         let peer = self.peers.get_mut(&held.node);
         if let Some(peer) = peer.filter(|peer| peer.addr == from && now >= self.watermarks_from) {
-            peer.own_held_to = Some((held.to, now));
+            let before = peer.own_held_to.replace((held.to, now));
+            self.has_unconfirmed_watermark |= before.is_none_or(|(to, _)| to != held.to);
         }
+    }
+
+    /// Whether a watermark has moved since the leader's last heartbeat. It may then refer to a queue of which this node has not heard.
+    pub fn has_unconfirmed_watermark(&self) -> bool {
+        self.has_unconfirmed_watermark
     }
 
     /// Discards all watermarks, because the queue has been reordered. Returns the time from which new ones are accepted.

@@ -259,7 +259,11 @@ fn no_invariant_breaks_in_any_random_run_with_bad_multicast() {
 #[test]
 fn regression_seeds_break_no_invariant() {
     // A leader is asked to leave again after handing over, before it has heard its successor for long enough.
-    for (seed, world) in [(5_898, run(5_898)), (5_898, run_with_quorum(5_898))] {
+    let leaves_twice = [run(5_898), run_with_quorum(5_898)];
+    // An owner that has stalled hears a watermark that passes its song, before it learns that the leader has given the song up.
+    let lost_song = run(1_798_902_813_427);
+    for world in leaves_twice.into_iter().chain([lost_song]) {
+        let seed = world.seed;
         let violations = &world.violations;
         assert!(
             violations.is_empty(),

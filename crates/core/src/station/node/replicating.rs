@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
+use super::follower::Follower;
 use super::roles::Role;
+use super::session::Session;
 use super::{Common, Event, Fetch, Frames, Node, Output};
 use crate::station::flaws::Flaw;
 use crate::station::plan::{Origin, Plan};
@@ -331,8 +333,7 @@ impl Node {
                 }));
             }
         }
-        // The other nodes' watermarks refer to the leader's queue, so they mean nothing while this copy is out of step.
-        if matches!(&self.role, Role::Following(follower) if !session.sync.is_in_step(&session.plan, follower.term))
+        if matches!(&self.role, Role::Following(follower) if !can_read_watermarks(session, follower))
         {
             return self.tick_departure();
         }
@@ -396,4 +397,13 @@ impl Common {
             self.timers.hello_at = self.timers.hello_at.min(at + self.random.wait_ms(0..=100));
         }
     }
+}
+
+/// Whether a follower's queue is at least as new as those from which the other nodes have taken their watermarks. A watermark passes a song
+/// that the leader has given up, so against an older queue it would make that song count as safe.
+fn can_read_watermarks(session: &Session, follower: &Follower) -> bool {
+    let Session {
+        plan, roster, sync, ..
+    } = session;
+    sync.has_edition(plan, follower.term, follower.edition) && !roster.has_unconfirmed_watermark()
 }

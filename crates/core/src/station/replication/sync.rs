@@ -88,9 +88,7 @@ impl PlanSync {
         wants_queue: bool,
         now: Instant,
     ) -> Option<PlanRequest> {
-        let has_queue = self.is_in_step(plan, leader.term)
-            && (released::lacks_operations(plan)
-                || !self.is_behind && plan.edition() >= leader.edition);
+        let has_queue = self.has_edition(plan, leader.term, leader.edition);
         let is_up_to_date = plan.digest() == leader.digest && (has_queue || !wants_queue);
         if is_up_to_date {
             self.requests = None;
@@ -134,6 +132,12 @@ impl PlanSync {
     /// Whether this node holds a whole queue that is the leader's, or an earlier state of it. Only then may it propose operations.
     pub fn is_in_step(&self, plan: &Plan, term: Term) -> bool {
         self.verified == Some(term) && plan.has_whole_queue()
+    }
+
+    /// Whether this node's queue has every change up to the `edition` that the leader of `term` has named.
+    pub fn has_edition(&self, plan: &Plan, term: Term, edition: u64) -> bool {
+        self.is_in_step(plan, term)
+            && (released::lacks_operations(plan) || !self.is_behind && plan.edition() >= edition)
     }
 
     /// The digest to confirm. The leader takes it to mean that this node has its edits, so the timeline alone is not enough.
