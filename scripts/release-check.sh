@@ -64,6 +64,7 @@ add_step with-0.1.0 with_release 6c19b42 'not test(/mixed_site/)'
 add_step with-0.1.1 with_release b316df9 'test(/released::/) - test(/mixed_site/)'
 add_step with-0.1.2 with_release 16134ff4 'test(/network::released::|mixed_site/)'
 add_step with-0.1.3 with_release 7690fc6e 'test(/network::released::|mixed_site/)'
+add_step with-0.1.4 with_release 3679182e 'test(/network::released::|mixed_site/)'
 add_step passphrase with_passphrase
 add_step pipewire scripts/with-pipewire.sh bash -c '. scripts/steps.sh; lan_tests pipewire'
 add_step manual make --no-print-directory manual

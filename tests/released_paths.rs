@@ -1,4 +1,4 @@
-//! Every documented path of the releases 0.1.0 to 0.1.3. This file stops compiling if one of them goes away.
+//! Every documented path of the releases 0.1.0 to 0.1.4. This file stops compiling if one of them goes away.
 //!
 //! Add to this list at each release, and never remove from it.
 
@@ -116,7 +116,7 @@ use lanradio::wire::signature::{
 };
 use lanradio::wire::{Channel as _, at_port as _, clip as _};
 
-// The further paths that the documentation of 0.1.3 shows.
+// The further paths that the documentation of 0.1.3 shows. Release 0.1.4 added none.
 use lanradio::app::doctor::devices::run as _;
 use lanradio::media::library::WholeTrack as _;
 use lanradio::media::picture::MAX_PICTURE_BYTES as _;
