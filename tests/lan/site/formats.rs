@@ -1,6 +1,6 @@
 //! Stored data of earlier releases: a resident's state directory, a site backup and an exported timetable, in `tests/fixtures`.
 //!
-//! 0.1.2 wrote format 3, and 0.1.3 wrote format 4. Both hold the same café, to which format 4 adds what was new in it.
+//! 0.1.2 wrote format 3, 0.1.3 wrote format 4, and 0.1.4 wrote format 5. All hold the same café, to which each adds what was new in it.
 
 mod writing;
 
@@ -15,6 +15,7 @@ use super::building::Building;
 
 const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-3");
 const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-4");
+const FORMAT_5: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-5");
 const UPLOAD_HZ: f64 = 700.0;
 const SONG_HZ: f64 = 500.0;
 const SOUND_HZ: f64 = 1_000.0;
@@ -45,6 +46,8 @@ const SITE_SINCE_FORMAT_4: [(&str, &str); 4] = [
         r#"{"title":"Staff party","type":"ignore"}"#,
     ),
 ];
+/// What format 5 adds to the site's document: separate streams.
+const SITE_SINCE_FORMAT_5: [(&str, &str); 1] = [("rooms --json", r#""unicast":true"#)];
 
 #[test]
 fn state_directory_of_format_3_opens_with_its_site_queue_library_songs_and_sounds() {
@@ -53,28 +56,44 @@ fn state_directory_of_format_3_opens_with_its_site_queue_library_songs_and_sound
 
 #[test]
 fn state_directory_of_format_4_also_keeps_its_id_uploads_and_remembered_songs() {
+    open_state_directory_since_format_4(&Building::new(1), FORMAT_4);
+}
+
+#[test]
+fn state_directory_of_format_5_also_keeps_separate_streams() {
     let building = Building::new(1);
-    let _room = open_state_directory(&building, FORMAT_4);
-    expect(&building, &SITE_SINCE_FORMAT_4);
-    let id = std::fs::read_to_string(format!("{FORMAT_4}/site-id")).unwrap();
-    assert_eq!(site_id(&building, binary()), id);
-    // The playlist's song has left the library, so its title can only be a remembered one.
-    expect(&building, &[("playlist show Retired", "third")]);
-    expect(&building, &[("search jingle", "jingle")]);
-    building.run(0, "add --now --find jingle");
-    wait_until("the upload", || has_played(&building, UPLOAD_HZ));
+    let _room = open_state_directory_since_format_4(&building, FORMAT_5);
+    expect(&building, &SITE_SINCE_FORMAT_5);
 }
 
 #[test]
 fn backup_of_format_3_is_imported() {
-    import_backup(&Building::new(1), FORMAT_3);
+    import_backup(&Building::new(1), FORMAT_3, "");
 }
 
 #[test]
 fn backup_of_format_4_is_imported() {
     let building = Building::new(1);
-    let _room = import_backup(&building, FORMAT_4);
+    let _room = import_backup(&building, FORMAT_4, "");
     expect(&building, &SITE_SINCE_FORMAT_4);
+}
+
+#[test]
+fn backup_of_format_5_also_restores_songs_sounds_the_address_and_separate_streams() {
+    let building = Building::new(1);
+    // The song is on another computer and at another path, so only the backup's description of it can find it.
+    building.write_song("stick/second.wav", 5, SONG_HZ);
+    let library = format!("--library {}", building.lan.path("stick"));
+    let _room = import_backup(&building, FORMAT_5, &library);
+    expect(&building, &SITE_SINCE_FORMAT_4);
+    expect(&building, &SITE_SINCE_FORMAT_5);
+    let address = format!("{}.local", stored_site_id(FORMAT_5));
+    expect(&building, &[("rooms --json", &address)]);
+    expect(&building, &[("playlist show Retired", "third")]);
+    expect(&building, &[("playlist show Favourites", "second")]);
+    ring_last_orders(&building);
+    building.run(0, "playlist play Favourites");
+    wait_until("the playlist's song", || has_played(&building, SONG_HZ));
 }
 
 #[test]
@@ -85,6 +104,11 @@ fn exported_timetable_of_format_3_is_imported() {
 #[test]
 fn exported_timetable_of_format_4_is_imported() {
     import_timetable(FORMAT_4);
+}
+
+#[test]
+fn exported_timetable_of_format_5_is_imported() {
+    import_timetable(FORMAT_5);
 }
 
 fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) {
@@ -106,44 +130,75 @@ fn site_id(building: &Building, program: &str) -> String {
     site["id"].as_str().unwrap().into()
 }
 
-/// Whether the room of [`open_state_directory`] has played this pitch.
+/// The id of the site that wrote the fixture.
+fn stored_site_id(fixture: &str) -> String {
+    std::fs::read_to_string(format!("{fixture}/site-id")).unwrap()
+}
+
+/// Starts a resident room that records what it plays.
+fn start_room(building: &Building, flags: &str) -> Process {
+    let heard = building.lan.wav("heard");
+    let line = format!(
+        "listen --resident --clock trusted --output {} {flags}",
+        heard.display()
+    );
+    building.start(0, "room", &line)
+}
+
+/// Whether the room of [`start_room`] has played this pitch.
 fn has_played(building: &Building, hz: f64) -> bool {
     let heard = building.lan.wav("heard");
-    heard.exists()
-        && read_wav(&heard)
-            .chunks(9_600)
-            .any(|part| strength(part, hz) > 500.0)
+    // The built-in bell, which stands in for a missing sound, has a trace of every pitch.
+    let is_main_pitch = |part: &[i16]| {
+        let peak = part.iter().map(|sample| sample.unsigned_abs()).max();
+        strength(part, hz) > f64::max(500.0, 0.4 * f64::from(peak.unwrap()))
+    };
+    heard.exists() && read_wav(&heard).chunks(9_600).any(is_main_pitch)
 }
 
 /// Starts a room on the fixture's state directory, and checks what every format stores.
 fn open_state_directory(building: &Building, fixture: &str) -> Process {
     copy(format!("{fixture}/state"), building.disk(0));
-    let heard = building.lan.wav("heard");
-    let line = format!(
-        "listen --resident --clock trusted --output {}",
-        heard.display()
-    );
-    let room = building.start(0, "room", &line);
+    let room = start_room(building, "");
     room.wait_event("restored");
     expect(building, &SITE);
     expect(building, &RULES);
     // The computer that had the files is off, so the titles and the sound can come only from this disk.
     expect(building, &[("queue", "second"), ("search first", "first")]);
+    // The bell comes first, because the song's right channel has the same pitch.
+    ring_last_orders(building);
     building.run(0, "play");
     wait_until("the stored song", || has_played(building, SONG_HZ));
+    assert!(!room.stderr().contains("damaged"), "{}", room.stderr());
+    room
+}
+
+/// Like [`open_state_directory`], and checks the site's id, the uploads and the remembered songs.
+fn open_state_directory_since_format_4(building: &Building, fixture: &str) -> Process {
+    let room = open_state_directory(building, fixture);
+    expect(building, &SITE_SINCE_FORMAT_4);
+    assert_eq!(site_id(building, binary()), stored_site_id(fixture));
+    // The playlist's song has left the library, so its title can only be a remembered one.
+    expect(building, &[("playlist show Retired", "third")]);
+    expect(building, &[("search jingle", "jingle")]);
+    building.run(0, "add --now --find jingle");
+    wait_until("the upload", || has_played(building, UPLOAD_HZ));
+    room
+}
+
+/// Tries the café's bell, and waits until the room has played its sound.
+fn ring_last_orders(building: &Building) {
     let timetable = building.output_of(binary(), 0, "schedule --json");
     let timetable: Value = serde_json::from_str(&timetable).unwrap();
     let mut rules = timetable["rules"].as_array().unwrap().iter();
     let rule = rules.find(|rule| rule["label"] == "Last orders").unwrap();
     building.run(0, &format!("schedule try {}", rule["id"].as_str().unwrap()));
     wait_until("the stored sound", || has_played(building, SOUND_HZ));
-    assert!(!room.stderr().contains("damaged"), "{}", room.stderr());
-    room
 }
 
-/// Restores the fixture's backup on a new room, and checks what every format stores.
-fn import_backup(building: &Building, fixture: &str) -> Process {
-    let room = building.room(0, "spare", "--resident --clock trusted");
+/// Restores the fixture's backup on a new room with these `flags`, and checks what every format stores.
+fn import_backup(building: &Building, fixture: &str, flags: &str) -> Process {
+    let room = start_room(building, &format!("--name spare {flags}"));
     room.wait_event("stats");
     building.run(0, &format!("site import {fixture}/site.json"));
     expect(building, &SITE);

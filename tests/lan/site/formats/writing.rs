@@ -5,7 +5,7 @@ use std::fs;
 use nix::sys::signal::Signal;
 use testkit::Process;
 
-use super::{FORMAT_3, FORMAT_4, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
+use super::{FORMAT_3, FORMAT_4, FORMAT_5, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
 use crate::network::released::released_binary;
 use crate::site::building::Building;
 
@@ -31,30 +31,44 @@ fn format_3() {
 #[test]
 #[ignore = "writes the fixture"]
 fn format_4() {
-    write(FORMAT_4, |building, [terrace, bar]| {
-        let old = released_binary();
-        let rescan = |songs: usize| {
-            building.post(1, bar, "library/rescan", "{}".into());
-            building.wait_output(&old, 0, "rooms --json", &format!(r#""songs":{songs}"#));
-        };
-        building.write_song("jingle.wav", 1, UPLOAD_HZ);
-        let jingle = fs::read(building.lan.path("jingle.wav")).unwrap();
-        building.post(0, terrace, "library/uploads/add?name=jingle.wav", jingle);
-        building.write_song("music/third.wav", 1, 300.0);
-        rescan(4);
-        fs::write(building.lan.path("year.ics"), CALENDAR).unwrap();
-        for line in [
-            "rooms bass Terrace -6",
-            "rooms treble Terrace 3",
-            "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party",
-            "playlist add Retired third",
-        ] {
-            building.output_of(&old, 0, line);
-        }
-        fs::remove_file(building.lan.path("music/third.wav")).unwrap();
-        rescan(3);
-        fs::write(format!("{FORMAT_4}/site-id"), site_id(building, &old)).unwrap();
+    write(FORMAT_4, |building, rooms| {
+        add_format_4(FORMAT_4, building, rooms)
     });
+}
+
+#[test]
+#[ignore = "writes the fixture"]
+fn format_5() {
+    write(FORMAT_5, |building, rooms| {
+        add_format_4(FORMAT_5, building, rooms);
+        building.output_of(&released_binary(), 0, "site separate-streams on");
+    });
+}
+
+/// Adds an upload, bass and treble, a calendar, and a playlist whose song has left the library. Saves the site's id in `fixture`.
+fn add_format_4(fixture: &str, building: &Building, [terrace, bar]: [&Process; 2]) {
+    let old = released_binary();
+    let rescan = |songs: usize| {
+        building.post(1, bar, "library/rescan", "{}".into());
+        building.wait_output(&old, 0, "rooms --json", &format!(r#""songs":{songs}"#));
+    };
+    building.write_song("jingle.wav", 1, UPLOAD_HZ);
+    let jingle = fs::read(building.lan.path("jingle.wav")).unwrap();
+    building.post(0, terrace, "library/uploads/add?name=jingle.wav", jingle);
+    building.write_song("music/third.wav", 1, 300.0);
+    rescan(4);
+    fs::write(building.lan.path("year.ics"), CALENDAR).unwrap();
+    for line in [
+        "rooms bass Terrace -6",
+        "rooms treble Terrace 3",
+        "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party",
+        "playlist add Retired third",
+    ] {
+        building.output_of(&old, 0, line);
+    }
+    fs::remove_file(building.lan.path("music/third.wav")).unwrap();
+    rescan(3);
+    fs::write(format!("{fixture}/site-id"), site_id(building, &old)).unwrap();
 }
 
 /// Furnishes a café with a terrace and a bar, lets `extend` add to it, and saves the terrace's data in the folder `fixture`.
