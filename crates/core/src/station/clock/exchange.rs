@@ -214,6 +214,11 @@ impl Clock {
         self.sync.clock().filter(|_| self.sync.is_sure(now))
     }
 
+    /// The most that the current clock can be off the leader's; `None` without a leader or an estimate.
+    pub(in crate::station) fn uncertainty(&self, now: Instant) -> Option<Duration> {
+        self.leader.and(self.sync.uncertainty(now))
+    }
+
     /// The estimate with its error.
     #[cfg(test)]
     pub(in crate::station) fn estimate(&self, now: Instant) -> Option<Estimate> {

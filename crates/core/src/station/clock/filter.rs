@@ -36,7 +36,11 @@ const BIAS_DECAY: f64 = 0.8;
 /// The rate is assumed to have changed when that sum exceeds this, after about a dozen errors in one direction. That happens by chance once
 /// an hour, and then costs a few µs.
 const BIAS_LIMIT: f64 = 4.6;
-/// The standard deviation of such a change of rate, in ppm.
+/// An excess round trip above this, in µs, may come from a queue that delays one direction again and again.
+const BIASED_EXCESS_US: f64 = 1_000.0;
+/// The share of such an excess that the queue explains as an error: half, and a margin.
+const BIASED_SHARE: f64 = 0.6;
+/// The standard deviation of a change of rate, in ppm.
 const RATE_CHANGE_PPM: f64 = 100.0;
 /// The largest possible skew between two clocks, in ppm.
 const MAX_SKEW_PPM: f64 = 1_000.0;
@@ -45,7 +49,7 @@ const HUBER: f64 = 1.5;
 /// The estimate is assumed to be within this many standard deviations of the truth.
 const CONFIDENCE_SIGMAS: f64 = 3.0;
 /// The uncertainty that a new leader adds to the offset, in µs. Its clock is an estimate like ours, and only as good as its filter was.
-const NEW_LEADER_US: f64 = 1_000.0;
+pub(super) const NEW_LEADER_US: f64 = 1_000.0;
 
 /// A probe and its answer.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,7 +68,7 @@ pub struct Sample {
 
 impl Sample {
     /// The other clock minus ours, in µs, at the middle of the round trip.
-    fn offset_us(&self) -> f64 {
+    pub(super) fn offset_us(&self) -> f64 {
         let difference = |theirs: u64, ours: Instant| theirs as f64 - ours.as_micros() as f64;
         (difference(self.received_us, self.sent) + difference(self.replied_us, self.heard)) / 2.0
     }
@@ -76,9 +80,22 @@ impl Sample {
         elapsed.checked_sub(waited).map(|us| us as f64)
     }
 
-    fn middle(&self) -> Instant {
+    /// The middle of the round trip, on the local clock.
+    pub(super) fn middle(&self) -> Instant {
         self.sent + self.heard.since(self.sent) / 2
     }
+}
+
+/// A measurement of the offset.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Measurement {
+    pub(super) at: Instant,
+    /// The other clock minus ours, in µs.
+    pub(super) offset_us: f64,
+    /// The standard deviation, in µs.
+    pub(super) sigma_us: f64,
+    /// The error that queueing can cause again and again, in µs. An innovation below it is no sign of a change of rate.
+    pub(super) bias_us: f64,
 }
 
 /// An estimate of the other clock.
@@ -92,6 +109,18 @@ pub struct Estimate {
     pub sigma_us: f64,
     /// Standard deviation of the skew against the founder's clock, in ppm.
     pub skew_sigma_ppm: f64,
+}
+
+impl Estimate {
+    /// How far the filter believes that the offset can be off, in µs.
+    pub(super) fn max_error_us(&self) -> f64 {
+        CONFIDENCE_SIGMAS * self.sigma_us
+    }
+
+    /// How far the filter believes that the skew can be off, in ppm.
+    pub(super) fn max_skew_error_ppm(&self) -> f64 {
+        CONFIDENCE_SIGMAS * self.skew_sigma_ppm
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -141,22 +170,36 @@ impl ClockFilter {
         let Some(round_trip_us) = sample.round_trip_us() else {
             return;
         };
-        let offset_us = sample.offset_us();
-        let variance = self.variance(round_trip_us);
-        let Some(state) = self.state else {
-            self.begin(sample, offset_us, variance);
+        let measured = self.weigh(sample, round_trip_us);
+        if self.state.is_none() {
+            self.begin(sample, measured.sigma_us);
+            return;
+        }
+        self.handle_rate_sigma(sample);
+        self.handle_measurement(&measured);
+    }
+
+    /// Notes how well the other clock knows its own rate. A new leader runs the clock at its own estimate of the old rate, which adds that
+    /// estimate's error.
+    pub(super) fn handle_rate_sigma(&mut self, sample: &Sample) {
+        let is_new = self.rate_sigma_ppm.replace(sample.rate_sigma_ppm).is_none();
+        if is_new && let Some(state) = &mut self.state {
+            *state = state.at(sample.middle());
+            state.p[2] += sample.rate_sigma_ppm.min(INITIAL_SKEW_PPM).powi(2);
+        }
+    }
+
+    /// The update step. It does nothing before the first sample.
+    pub(super) fn handle_measurement(&mut self, measured: &Measurement) {
+        let Some(mut state) = self.state.map(|state| state.at(measured.at)) else {
             return;
         };
-        let mut state = state.at(sample.middle());
-        if self.rate_sigma_ppm.is_none() {
-            // A new leader runs the clock at its own estimate of the old rate, which adds that estimate's error.
-            let sigma = sample.rate_sigma_ppm.min(INITIAL_SKEW_PPM);
-            state.p[2] += sigma * sigma;
-        }
-        self.rate_sigma_ppm = Some(sample.rate_sigma_ppm);
-        let innovation = offset_us - state.offset_us;
+        let variance = measured.sigma_us * measured.sigma_us;
+        let innovation = measured.offset_us - state.offset_us;
         let sigma = (state.p[0] + variance).sqrt();
-        self.bias = BIAS_DECAY * self.bias + innovation.signum();
+        if innovation.abs() >= measured.bias_us {
+            self.bias = BIAS_DECAY * self.bias + innovation.signum();
+        }
         if self.bias.abs() > BIAS_LIMIT {
             self.bias = 0.0;
             state.p[2] += RATE_CHANGE_PPM * RATE_CHANGE_PPM;
@@ -198,23 +241,27 @@ impl ClockFilter {
     /// Restarts the filter from one sample, at first or after a jump. The skew keeps its value but gets its initial variance, since a
     /// change of rate may have caused the jump: NTP slews a clock by up to 500 ppm for a while, and the old rate would then cause jump
     /// after jump.
-    fn begin(&mut self, sample: &Sample, offset_us: f64, variance: f64) {
+    fn begin(&mut self, sample: &Sample, sigma_us: f64) {
         let skew_ppm = self.state.map_or(0.0, |state| state.skew_ppm);
         self.rate_sigma_ppm = Some(sample.rate_sigma_ppm);
         self.bias = 0.0;
         self.state = Some(State {
             at: sample.middle(),
-            offset_us,
+            offset_us: sample.offset_us(),
             skew_ppm,
-            p: [variance, 0.0, INITIAL_SKEW_PPM * INITIAL_SKEW_PPM],
+            p: [
+                sigma_us * sigma_us,
+                0.0,
+                INITIAL_SKEW_PPM * INITIAL_SKEW_PPM,
+            ],
         });
     }
 
     /// Discards the offset after a clock has jumped, and restarts from `sample`.
     pub fn handle_jump(&mut self, sample: &Sample) {
         if let Some(round_trip_us) = sample.round_trip_us() {
-            let variance = self.variance(round_trip_us);
-            self.begin(sample, sample.offset_us(), variance);
+            let measured = self.weigh(sample, round_trip_us);
+            self.begin(sample, measured.sigma_us);
         }
     }
 
@@ -223,7 +270,7 @@ impl ClockFilter {
     pub fn contradiction_us(&self, sample: &Sample) -> Option<f64> {
         let known = self.estimate(sample.middle())?;
         let off_us = sample.offset_us() - known.offset_us;
-        let tolerance_us = sample.round_trip_us()? / 2.0 + CONFIDENCE_SIGMAS * known.sigma_us;
+        let tolerance_us = sample.round_trip_us()? / 2.0 + known.max_error_us();
         (off_us.abs() > tolerance_us).then_some(off_us)
     }
 
@@ -233,6 +280,15 @@ impl ClockFilter {
         self.rate_sigma_ppm = None;
         if let Some(state) = &mut self.state {
             state.p[0] += NEW_LEADER_US * NEW_LEADER_US;
+        }
+    }
+
+    /// Admits that the offset may be off by `error_us`, and the skew with it, so that the next measurements correct both.
+    pub(super) fn handle_doubt(&mut self, error_us: f64) {
+        self.round_trips_us.clear();
+        if let Some(state) = &mut self.state {
+            state.p[0] += error_us * error_us;
+            state.p[2] += RATE_CHANGE_PPM * RATE_CHANGE_PPM;
         }
     }
 
@@ -247,8 +303,8 @@ impl ClockFilter {
         })
     }
 
-    /// Records a round trip, and returns the variance of a sample with it, in µs².
-    fn variance(&mut self, round_trip_us: f64) -> f64 {
+    /// Records a sample's round trip, and judges the sample by it.
+    fn weigh(&mut self, sample: &Sample, round_trip_us: f64) -> Measurement {
         self.round_trips_us.push_back(round_trip_us);
         if self.round_trips_us.len() > ROUND_TRIP_WINDOW {
             self.round_trips_us.pop_front();
@@ -257,10 +313,20 @@ impl ClockFilter {
         sorted.sort_by(f64::total_cmp);
         let shortest = sorted[0];
         let median = sorted[sorted.len() / 2];
-        let sigma = MIN_SIGMA_US
+        let excess_us = round_trip_us - shortest;
+        let sigma_us = MIN_SIGMA_US
             + MEDIAN_WEIGHT * (median - shortest)
-            + EXCESS_WEIGHT * (round_trip_us - shortest)
+            + EXCESS_WEIGHT * excess_us
             + STARTUP_WEIGHT * round_trip_us / sorted.len() as f64;
-        sigma * sigma
+        Measurement {
+            at: sample.middle(),
+            offset_us: sample.offset_us(),
+            sigma_us,
+            bias_us: if excess_us > BIASED_EXCESS_US {
+                BIASED_SHARE * excess_us
+            } else {
+                0.0
+            },
+        }
     }
 }

@@ -4,8 +4,10 @@
 //! founder the map is only an offset. At all other nodes it also has a rate, because no two crystals are alike. The offset is signed,
 //! because a station may be older than the machine's last boot.
 
+mod error_bound;
 mod exchange;
 mod filter;
+mod path;
 mod station_clock;
 mod sync;
 

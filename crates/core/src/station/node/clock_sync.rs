@@ -6,7 +6,7 @@ use super::roles::Role;
 use super::{HEARTBEAT, Node};
 use crate::station::clock::StationClock;
 use lanradio_wire::control::Message;
-use lanradio_wire::time::Instant;
+use lanradio_wire::time::{Instant, is_plausible};
 
 impl Node {
     /// The station clock: a leader's own, or a follower's estimate. `None` before the leader's first answer.
@@ -15,6 +15,26 @@ impl Node {
             Role::Following(_) => self.common.session.clock.current(),
             role => role.leader().map(|leader| leader.clock),
         }
+    }
+
+    /// The most that this follower's station clock can be off its leader's, however the delay divides between the two directions. `None`
+    /// for a leader, without a leader, and before its first answer.
+    ///
+    /// It is at least half the shortest round trip, and can be much more in the first seconds.
+    pub fn clock_uncertainty(&self) -> Option<Duration> {
+        let Role::Following(follower) = &self.role else {
+            return None;
+        };
+        let now = self.common.latest;
+        let clock = &self.common.session.clock;
+        let uncertainty = clock.uncertainty(now)?;
+        // The player goes by the packets' arrival if they are implausibly late, as behind a very long queue.
+        let shown_us = clock.current()?.station_us(now) as i64;
+        let ignored_us = follower
+            .clock()
+            .map(|arrivals| shown_us - arrivals.station_us(now) as i64)
+            .filter(|late_us| !is_plausible(*late_us));
+        Some(uncertainty + Duration::from_micros(ignored_us.map_or(0, i64::unsigned_abs)))
     }
 
     /// How well a follower knows the station clock.

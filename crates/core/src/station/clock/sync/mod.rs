@@ -6,12 +6,14 @@
 //! it at once, and the playout's own servo corrects a player that has just started.
 //!
 //! A new leader continues with its own map, so the followers' filters continue too. While no leader answers, the map keeps its rate
-//! (holdover).
+//! (holdover). It does the same while queues delay the answers, unless `path` finds one direction clear.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::filter::{ClockFilter, Estimate, Sample};
+use super::error_bound::ErrorBound;
+use super::filter::{ClockFilter, Estimate, NEW_LEADER_US, Sample};
+use super::path::{Path, clear_us};
 use super::station_clock::StationClock;
 use lanradio_wire::time::{ClockMap, Instant};
 
@@ -45,6 +47,8 @@ const SLEW_PPM: f64 = 300.0;
 const SLEW_S: f64 = 4.0;
 /// A node may lead only while the standard deviation of its offset is below this, in µs.
 const MAX_SIGMA_US: f64 = 5_000.0;
+/// After this many answers, a node may lead in any case. Only a queue keeps the estimate so poor, and silence would be worse.
+const ENOUGH_ANSWERS: u32 = 64;
 /// The typical skew between two machines' clocks, in ppm.
 const USUAL_SKEW_PPM: f64 = 60.0;
 /// A larger error, in µs, is corrected by a step.
@@ -73,6 +77,8 @@ impl Map {
 #[derive(Clone, Debug, Default)]
 pub struct Sync {
     filter: ClockFilter,
+    path: Path,
+    bound: Option<ErrorBound>,
     map: Option<Map>,
     /// When the first probe of this station was sent.
     began: Option<Instant>,
@@ -114,6 +120,9 @@ impl Sync {
     /// Starts to synchronise with a new leader. The first probe is due at once.
     pub fn handle_leader(&mut self, now: Instant) {
         self.filter.handle_new_leader();
+        if let Some(bound) = &mut self.bound {
+            bound.radius_us += NEW_LEADER_US;
+        }
         self.clear_contradictions();
         self.asked.clear();
         self.in_bin = 0;
@@ -129,6 +138,12 @@ impl Sync {
         let rate = (skew_ppm, self.rate_sigma_ppm);
         self.clear_contradictions();
         self.filter.handle_known(offset_us, rate, now);
+        self.path.handle_leading();
+        self.bound = Some(ErrorBound {
+            at: now,
+            offset_us,
+            radius_us: 0.0,
+        });
         self.map = Some(Map {
             at: now,
             offset_us,
@@ -212,15 +227,30 @@ impl Sync {
         let Some(round_trip_us) = sample.round_trip_us() else {
             return true;
         };
-        if let Some(off_us) = self.filter.contradiction_us(&sample) {
+        self.update_bound(&sample, round_trip_us);
+        if let Some(change_us) = self.path.handle_round_trip(round_trip_us, heard) {
+            self.filter.handle_doubt(change_us / 2.0);
+        }
+        let queueing_us = self.path.queueing_us(round_trip_us);
+        if let Some(off_us) = self.contradiction_us(&sample, queueing_us) {
             self.doubted = answer.doubted;
             self.handle_contradiction(&sample, off_us);
             return true;
         }
-        self.clear_contradictions();
-        if self.best.is_none_or(|(best, _)| round_trip_us < best) {
+        // A delay spike hides a jump, but does not disprove it.
+        if queueing_us.is_none() || self.path.has_standing_queue() {
+            self.clear_contradictions();
+        }
+        let is_useful = queueing_us.is_none_or(|us| self.handle_queued(&sample, us));
+        if is_useful && self.best.is_none_or(|(best, _)| round_trip_us < best) {
             self.best = Some((round_trip_us, sample));
         }
+        self.fill_bin(heard);
+        true
+    }
+
+    /// Counts an answer, and gives the best sample to the filter once the bin is full.
+    fn fill_bin(&mut self, heard: Instant) {
         self.in_bin += 1;
         self.answers = self.answers.saturating_add(1);
         let since = *self.bin_since.get_or_insert(heard);
@@ -237,7 +267,54 @@ impl Sync {
             self.filter.handle_sample(&best);
             self.steer(heard);
         }
-        true
+    }
+
+    fn update_bound(&mut self, sample: &Sample, round_trip_us: f64) {
+        let interval = ErrorBound {
+            at: sample.middle(),
+            offset_us: sample.offset_us(),
+            radius_us: round_trip_us / 2.0,
+        };
+        let bound = self.bound.get_or_insert(interval);
+        if let Some(known) = self.filter.estimate(interval.at) {
+            let is_queued = self.path.queueing_us(round_trip_us).is_some();
+            bound.handle_interval(interval, is_queued, &known);
+        }
+    }
+
+    /// How far a sample contradicts the estimate, in µs, beyond what its queueing explains. A restart from a queued sample would be far
+    /// off, so the clear direction corrects an error that can be slewed away.
+    fn contradiction_us(&self, sample: &Sample, queueing_us: Option<f64>) -> Option<f64> {
+        let off_us = self.filter.contradiction_us(sample)?;
+        match queueing_us {
+            None => Some(off_us),
+            Some(us) => Some(off_us - (us / 2.0).copysign(off_us)).filter(|us| us.abs() > STEP_US),
+        }
+    }
+
+    /// Measures by the clear direction, if there is one. Returns true if the estimate is so poor that the sample as a whole is better.
+    fn handle_queued(&mut self, sample: &Sample, queueing_us: f64) -> bool {
+        self.filter.handle_rate_sigma(sample);
+        let Some((known, bound)) = self
+            .filter
+            .estimate(sample.middle())
+            .zip(self.bound.as_mut())
+        else {
+            return true;
+        };
+        if let Some(measured) =
+            self.path
+                .handle_queued(sample, queueing_us, &known, bound.radius_us)
+        {
+            bound.handle_one_way(&measured, self.path.shortest_us(), &known);
+            let error_us = (measured.offset_us - known.offset_us).abs();
+            // A delay cannot be shorter than usual, so the estimate is wrong.
+            if error_us > clear_us(&known) {
+                self.filter.handle_doubt(error_us);
+            }
+            self.filter.handle_measurement(&measured);
+        }
+        queueing_us / 2.0 < known.sigma_us
     }
 
     /// Handles an answer that contradicts the estimate: probes again soon, and accepts the jump once enough answers confirm it.
@@ -275,6 +352,15 @@ impl Sync {
         self.map.map(Map::clock)
     }
 
+    /// The most that the playout map can be off the leader's clock; `None` before the first answer.
+    pub fn uncertainty(&self, now: Instant) -> Option<Duration> {
+        let known = self.filter.estimate(now)?;
+        let error_us = self
+            .bound?
+            .max_error_us(self.map?.offset_us(now), &known, now);
+        Some(Duration::from_micros(error_us as u64))
+    }
+
     /// The clock to lead with from `now` on. It continues the playout map without a step, and no longer slews. An uncertain skew is shrunk
     /// towards zero, so that errors do not accumulate over a quick succession of leaders.
     ///
@@ -304,8 +390,9 @@ impl Sync {
 
     /// Whether the clock is known well enough to lead with.
     pub fn is_sure(&self, now: Instant) -> bool {
-        self.estimate(now)
-            .is_some_and(|known| known.sigma_us < MAX_SIGMA_US)
+        let is_refuted =
+            self.contradictions > 0 && !self.doubted && self.contradiction_us.abs() >= MAX_SIGMA_US;
+        self.is_learned(now) && !is_refuted
     }
 
     /// Like `is_sure`, but ignores contradicting answers. They may be due to the leader's clock, and some node must then be able to take
@@ -313,7 +400,7 @@ impl Sync {
     pub fn is_learned(&self, now: Instant) -> bool {
         self.filter
             .estimate(now)
-            .is_some_and(|known| known.sigma_us < MAX_SIGMA_US)
+            .is_some_and(|known| known.sigma_us < MAX_SIGMA_US || self.answers >= ENOUGH_ANSWERS)
     }
 
     /// Standard deviation of this leader's rate against the founder's, in ppm.

@@ -117,6 +117,35 @@ fn follower_probes_its_leader_and_adopts_its_clock() {
 }
 
 #[test]
+fn only_a_follower_with_an_estimate_has_an_uncertainty() {
+    let mut leader = Bench::with_tracks(config(), &[500]);
+    leader.run_until(at_ms(1_000));
+    assert_eq!(leader.node.clock_uncertainty(), None);
+    let mut bench = listener();
+    assert_eq!(bench.node.clock_uncertainty(), None);
+    follow(&mut bench, START + Duration::from_secs(10));
+    let uncertainty = bench.node.clock_uncertainty().expect("known");
+    assert!((MS / 2..MS).contains(&uncertainty), "{uncertainty:?}");
+}
+
+#[test]
+fn uncertainty_includes_a_delay_that_makes_the_player_ignore_the_clock() {
+    for (late, is_ignored) in [(200 * MS, false), (400 * MS, true)] {
+        let mut bench = listener();
+        follow(&mut bench, START + Duration::from_secs(10));
+        for _ in 0..120 {
+            let now = bench.now;
+            let sent = now.offset_by(-(late.as_micros() as i64));
+            let beat = beat(now.as_micros() / 100_000 + 1, sent);
+            bench.node.handle_control(addr(1), &beat, now, now);
+            bench.run_until(now + 100 * MS);
+        }
+        let uncertainty = bench.node.clock_uncertainty().expect("known");
+        assert_eq!(uncertainty > 10 * MS, is_ignored, "{uncertainty:?}");
+    }
+}
+
+#[test]
 fn only_the_leaders_answers_to_pending_probes_are_accepted() {
     let mut bench = listener();
     follow(&mut bench, START + Duration::from_secs(1));

@@ -1,12 +1,15 @@
 //! Tests of clock synchronisation on realistic networks, with seeded delays in virtual time.
 
+mod queues;
+
 use std::fmt::Write;
 
 use super::*;
 use crate::station::random::Random;
+use queues::Queue;
 
 /// The pinned clock errors, measured from 30 s after the start.
-const TABLE: &str = include_str!("../sync_table.txt");
+const TABLE: &str = include_str!("../../sync_table.txt");
 const SEEDS: u64 = 40;
 const SKEWS_PPM: [f64; 3] = [-200.0, 0.0, 200.0];
 /// The length of a run, and the time from which errors count, in seconds.
@@ -86,6 +89,8 @@ impl Dice {
 /// A node and its leader; true time is the node's own clock.
 struct World {
     net: Net,
+    /// The queues on the way to the leader and back.
+    queues: [Queue; 2],
     dice: Dice,
     sync: Sync,
     now: Instant,
@@ -96,6 +101,10 @@ struct World {
     /// Answers in flight, with their arrival times and probe numbers.
     answers: Vec<(Instant, u64, Answer)>,
     leader_answers: bool,
+    /// The size of the station, which sets the probe interval.
+    nodes: usize,
+    /// A steady change of the skew, in ppm per second.
+    warming_ppm: f64,
     /// The uncertainty that the leader reports for its own rate.
     rate_sigma_ppm: f64,
 }
@@ -107,6 +116,7 @@ impl World {
         sync.handle_leader(now);
         World {
             net,
+            queues: [Queue::Empty; 2],
             dice: Dice(Random::new(seed)),
             sync,
             now,
@@ -115,6 +125,8 @@ impl World {
             number: 0,
             answers: Vec::new(),
             leader_answers: true,
+            nodes: 5,
+            warming_ppm: 0.0,
             rate_sigma_ppm: 0.0,
         }
     }
@@ -133,6 +145,7 @@ impl World {
             let next = next.min().unwrap_or(until).max(self.now).min(until);
             let passed_s = next.since(self.now).as_secs_f64();
             self.skew_ppm += WANDER_PPM * passed_s.sqrt() * self.dice.normal();
+            self.skew_ppm += self.warming_ppm * passed_s;
             self.offset_us += self.skew_ppm * passed_s;
             self.now = next;
             let due = self.answers.iter().position(|(at, _, _)| *at <= self.now);
@@ -141,11 +154,15 @@ impl World {
                 assert!(self.sync.handle_answer(number, &answer, at));
             }
             self.number += 1;
-            if self.sync.handle_timeout(self.number, 5, self.now) {
+            if self.sync.handle_timeout(self.number, self.nodes, self.now) {
                 self.ask();
                 each(self);
             }
         }
+    }
+
+    fn delay_us(&mut self, direction: usize) -> f64 {
+        self.dice.delay_us(&self.net) + self.queues[direction].wait_us(self.now, &mut self.dice)
     }
 
     fn ask(&mut self) {
@@ -154,9 +171,9 @@ impl World {
         }
         // The delay between taking a timestamp and sending, in each direction.
         let stamped: [f64; 2] = std::array::from_fn(|_| self.dice.exponential(8.0));
-        let there_us = stamped[0] + self.dice.delay_us(&self.net);
+        let there_us = stamped[0] + self.delay_us(0);
         let waits_us = 50.0;
-        let back_us = stamped[1] + self.dice.delay_us(&self.net);
+        let back_us = stamped[1] + self.delay_us(1);
         let now_us = self.now.as_micros() as f64;
         let shown = |local_us: f64| (local_us + self.offset_us).round() as u64;
         let received = shown(now_us + there_us);
