@@ -10,6 +10,7 @@ mod faults;
 mod figures;
 mod formats;
 mod harness;
+mod marks;
 mod ports;
 mod reception;
 pub(crate) mod released;

@@ -18,6 +18,11 @@ pub const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
 /// leave room for the stream's next frame. Each packet counts as 1.3 kB or more, and the system may grant a smaller buffer.
 const SEND_BUFFER_BYTES: usize = 1 << 20;
 
+/// The DSCP of a node's datagrams: AF42. Wi-Fi sends it in the video category, ahead of downloads, both by RFC 8325 and by the older rule
+/// that takes the top three bits. EF is voice under one rule and video under the other, so a probe and its answer could wait unequally.
+/// AF41 has the legacy bit for throughput, which Linux's `pfifo_fast` queues behind everything else.
+const DSCP: u32 = 36;
+
 /// A socket that receives `group` (with its port) on `interface`. A broadcast address works as well.
 pub fn receiver(group: SocketAddr, interface: &Interface) -> Result<Socket, SocketError> {
     let open = |source| SocketError::Open {
@@ -58,6 +63,8 @@ pub(crate) fn unicast(config: &SocketConfig, first: u16) -> Result<Socket, Socke
     let socket = udp(address).map_err(open)?;
     set_receive_buffer(&socket);
     let _ = socket.set_send_buffer_size(SEND_BUFFER_BYTES);
+    // Unmarked packets still arrive.
+    let _ = system::set_dscp(&socket, source, DSCP);
     let bound = ports::first_free(config.group.port(), first, |port| {
         let address = scoped(SocketAddr::new(source, port), interface);
         socket.bind(&SockAddr::from(address))

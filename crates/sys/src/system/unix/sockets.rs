@@ -4,7 +4,7 @@
 //! sees packets up to 5 ms later than the kernel does.
 
 use std::io::{self, IoSliceMut};
-use std::net::{SocketAddr, SocketAddrV4, SocketAddrV6};
+use std::net::{IpAddr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::os::fd::{AsFd, AsRawFd};
 use std::time::Duration;
 
@@ -114,6 +114,16 @@ pub fn bind_to_group(socket: &Socket, group: SocketAddr) -> io::Result<()> {
 /// Binds to an address of this computer, which its other nodes may bind too.
 pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()> {
     bind_to_group(socket, address)
+}
+
+/// Marks the packets of a socket that sends from `source` with a differentiated services code point (RFC 2474).
+pub(crate) fn set_dscp(socket: &Socket, source: IpAddr, dscp: u32) -> io::Result<()> {
+    // The two lowest bits belong to ECN.
+    let field = dscp << 2;
+    match source {
+        IpAddr::V4(_) => socket.set_tos_v4(field),
+        IpAddr::V6(_) => socket.set_tclass_v6(field),
+    }
 }
 
 /// Lets a TCP socket bind a port that still has recently closed connections.

@@ -192,6 +192,11 @@ pub(crate) fn bind_shared(socket: &Socket, address: SocketAddr) -> io::Result<()
     socket.bind(&address.into())
 }
 
+/// Fails: Windows marks packets only as an administrator's QoS policy says.
+pub(crate) fn set_dscp(_socket: &Socket, _source: IpAddr, _dscp: u32) -> io::Result<()> {
+    Err(ErrorKind::Unsupported.into())
+}
+
 /// Does nothing. On Windows, a port with recently closed connections is free anyway, and `SO_REUSEADDR` would take over one on which
 /// another program listens.
 pub fn reuse_port_at_once(_: &Socket) -> io::Result<()> {
