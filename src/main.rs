@@ -7,5 +7,6 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     lanradio_sys::sound::name_streams();
     lanradio_sys::system::return_freed_memory();
+    lanradio_sys::watchdog::feed_during_start();
     lanradio::cli::main()
 }

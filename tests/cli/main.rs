@@ -53,4 +53,5 @@ mod traces;
 mod typed;
 mod uploads;
 mod usage;
+mod watchdog;
 mod wording;

@@ -21,6 +21,7 @@ pub mod system;
 pub mod terminal;
 pub mod thread;
 pub mod wait;
+pub mod watchdog;
 
 pub use system::keys;
 

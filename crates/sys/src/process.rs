@@ -11,7 +11,7 @@ use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
 pub use super::system::process::reset_signals_and_priority;
 use super::system::process::{Group, prepare};
-use super::thread;
+use super::{thread, watchdog};
 
 /// How long a program may take to start. Starting closes its copies of this process's files, which hangs if their share does.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
@@ -54,6 +54,10 @@ impl Child {
     /// # Errors
     /// [`io::ErrorKind::NotFound`] if the program is not installed, or whatever else prevents its start.
     pub fn spawn(mut command: Command, limits: Limits) -> io::Result<Child> {
+        // With these, a program such as timedatectl would send the service manager messages that it rejects.
+        for name in watchdog::VARIABLES {
+            command.env_remove(name);
+        }
         prepare(&mut command, limits.memory_bytes, limits.cpu);
         let (report, started) = bounded(0);
         let (to_reap, dropped) = bounded(1);

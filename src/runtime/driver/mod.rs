@@ -30,6 +30,7 @@ use crate::reporting::notice::{Line, Notice};
 use lanradio_core::station::outlet::Crossing;
 use lanradio_sys::keys::Keys;
 use lanradio_sys::system::files::state_folder;
+use lanradio_sys::watchdog::Watchdog;
 use lanradio_sys::{host, shares, signals};
 use lanradio_wire::time::Instant;
 use servers::Servers;
@@ -118,7 +119,10 @@ impl<'a> Driver<'a> {
     /// Those of the participant, and if a recording is incomplete.
     pub(crate) fn run(mut self) -> Result<(), AppError> {
         self.begin();
+        let mut watchdog = Watchdog::take_over();
         loop {
+            // Even an idle node ticks once a second, so the watchdog needs no deadline of its own.
+            watchdog.handle_turn(self.now());
             if let Err(error) = self.services.complete_move(self.is_asked_to_stop()) {
                 return self.finish().and(Err(error));
             }

@@ -1,5 +1,6 @@
 //! Portable fallbacks for Linux-only features, shared by Windows and macOS.
 
+use std::ffi::OsStr;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::{Arc, Weak};
@@ -17,6 +18,11 @@ pub fn return_freed_memory() {}
 
 /// Does nothing: this system's allocator returns free pages by itself.
 pub fn trim_heap() {}
+
+/// Fails: this system has no systemd.
+pub(crate) fn notify(_socket: &OsStr, _state: &str) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
 
 /// The source of the wall clock. Computers with these systems have a clock battery, but no simple way to report whether they are
 /// synchronised.

@@ -20,7 +20,7 @@ mod macos;
 #[cfg(target_os = "macos")]
 use macos as kernel;
 
-pub(crate) use kernel::{Bundle, boot_time, memory_bytes, raise_priority, time, uptime};
+pub(crate) use kernel::{Bundle, boot_time, memory_bytes, notify, raise_priority, time, uptime};
 pub use kernel::{mounts, return_freed_memory, sound, trim_heap};
 
 /// Whether a sound device refuses buffer sizes outside the range that it reports.

@@ -21,7 +21,7 @@ use windows_sys::Win32::System::Power::{
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
 
 pub(crate) use super::portable::Bundle;
-pub(crate) use super::portable::{boot_time, memory_bytes, raise_priority, time};
+pub(crate) use super::portable::{boot_time, memory_bytes, notify, raise_priority, time};
 pub use super::portable::{mounts, return_freed_memory, sound, trim_heap};
 
 /// WASAPI reports its 10 ms period as the only buffer size, but accepts any. With so small a buffer, every short stall would cause a gap.

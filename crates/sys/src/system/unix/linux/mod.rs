@@ -10,10 +10,13 @@ pub mod sound;
 pub(crate) mod time;
 mod uptime;
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::os::fd::AsRawFd;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{self, UnixDatagram};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -56,6 +59,17 @@ pub(crate) fn memory_bytes() -> Option<u64> {
     nix::sys::sysinfo::sysinfo()
         .ok()
         .map(|info| info.ram_total())
+}
+
+/// Sends `state` to the service manager's `socket`, which is a path, or an abstract name after an `@`. It never blocks.
+pub(crate) fn notify(socket: &OsStr, state: &str) -> io::Result<()> {
+    let address = match socket.as_encoded_bytes().strip_prefix(b"@") {
+        Some(name) => net::SocketAddr::from_abstract_name(name)?,
+        None => net::SocketAddr::from_pathname(socket)?,
+    };
+    let sender = UnixDatagram::unbound()?;
+    sender.set_nonblocking(true)?;
+    sender.send_to_addr(state.as_bytes(), &address).map(drop)
 }
 
 /// Makes the allocator return large blocks to the system when they are freed.
