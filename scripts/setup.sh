@@ -161,6 +161,8 @@ look() {
         { [ -e "$1" ] || [ -e "${2:-}" ] || [ -e "${3:-}" ]; } || need "ALSA's pulse plugin" libasound2-plugins alsa-plugins-pulseaudio alsa-plugins -
     fi
     [ "$level" != figures ] || { has snapserver && has snapclient; } || need Snapcast "snapserver snapclient" - - -
+    [ "$level" != figures ] || has ethtool || need ethtool ethtool ethtool ethtool - # the mock Wi-Fi turns off offloading
+    [ "$level" != figures ] || has tc || need tc iproute2 iproute-tc iproute2 -
     [ "$level" != figures ] || has valgrind || need valgrind valgrind valgrind valgrind -
     [ "$level" = release-check ] || return 0
     python3 -m pip --version >/dev/null 2>&1 || need pip python3-pip - - - # fetches the sample files

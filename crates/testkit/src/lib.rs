@@ -34,11 +34,15 @@ pub mod recording;
 #[cfg(target_os = "linux")]
 pub mod reference;
 pub mod seed;
+#[cfg(target_os = "linux")]
+pub mod slow_link;
 pub mod sound;
 pub mod sound_server;
 pub mod wav;
 #[cfg(target_os = "linux")]
 pub mod wifi;
+#[cfg(target_os = "linux")]
+pub mod wifi_link;
 
 mod environment;
 mod fake_clock;
