@@ -2,9 +2,11 @@
 //!
 //!     cargo bench --bench figures -- snapcast resident idle unicast hour skip device queue edits library timetable
 //!     cargo bench --bench figures -- page "WHEN AND WHERE"
+//!     cargo bench --bench figures -- update "WHEN AND WHERE"
 //!
 //! A scene runs the optimised code and records its figures with `testkit::figure`. `page` renders all figures in the file that
-//! `FIGURES_OUT` names. Without arguments nothing runs, so that `cargo bench` means the criterion benchmarks.
+//! `FIGURES_OUT` names, and `update` replaces only their sections in the existing page.
+//! Without arguments nothing runs, so that `cargo bench` means the criterion benchmarks.
 
 #![allow(
     clippy::disallowed_methods,
@@ -34,6 +36,8 @@ use testkit::figure::{Figure, record_all};
 
 type Scene = fn() -> Vec<Figure>;
 
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/design/measurements.md");
+
 const SCENES: [(&str, Scene); 11] = [
     ("snapcast", snapcast::scene),
     ("resident", resident::scene),
@@ -54,6 +58,11 @@ fn main() -> ExitCode {
     match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["page", run] => {
             print!("{}", page::render(run));
+            return ExitCode::SUCCESS;
+        }
+        ["update", run] => {
+            let page = std::fs::read_to_string(PAGE).unwrap();
+            std::fs::write(PAGE, page::update(&page, run)).unwrap();
             return ExitCode::SUCCESS;
         }
         ["floor", ref role @ ..] => floor::run(role),

@@ -4,9 +4,10 @@ use std::fmt::Write;
 
 use testkit::figure::{Figure, Goal, Topic};
 
-const TOPICS: [(Topic, &str); 6] = [
+const TOPICS: [(Topic, &str); 7] = [
     (Topic::Takeover, "Takeover"),
     (Topic::Loss, "Packet loss"),
+    (Topic::Wifi, "Bad Wi-Fi"),
     (Topic::Sync, "Rooms in sync"),
     (Topic::Latency, "Latency"),
     (Topic::Cost, "CPU, memory and bandwidth"),
@@ -39,12 +40,7 @@ const CONDITIONS: &str = "\
 
 /// The page. `run` says when and where the figures were measured.
 pub(crate) fn render(run: &str) -> String {
-    let path = std::env::var("FIGURES_OUT").expect("FIGURES_OUT names the recorded figures");
-    // A figure borrows its unit for as long as the program runs.
-    let lines = std::fs::read_to_string(path).unwrap().leak().lines();
-    let figures: Vec<Figure> = lines
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect();
+    let figures = recorded();
     let mut page = format!(
         "# Measurements\n\nHere is lanradio beside Snapcast and MPD. Less is better, and \"level\" means within {} %.\n\n{}\n\
          `make figures` writes this page from a single run. This one was made on {run}.\n\n{CONDITIONS}",
@@ -56,6 +52,35 @@ pub(crate) fn render(run: &str) -> String {
         _ = write!(page, "\n## {heading}\n\n{}", section(&group));
     }
     page
+}
+
+/// The existing `page`, with a new section for each topic that has recorded figures. Each such section says that it is from `run`.
+pub(crate) fn update(page: &str, run: &str) -> String {
+    let figures = recorded();
+    let mut parts = page.split("\n## ");
+    let mut updated = parts.next().unwrap().to_owned();
+    let sections: Vec<_> = parts.collect();
+    for (topic, heading) in TOPICS {
+        let group = Vec::from_iter(figures.iter().filter(|figure| figure.topic == topic));
+        let is_topic = |section: &&&str| section.lines().next() == Some(heading);
+        if !group.is_empty() {
+            let note = format!("This section is from a separate run, made on {run}.");
+            _ = write!(updated, "\n## {heading}\n\n{note}\n\n{}", section(&group));
+        } else if let Some(unchanged) = sections.iter().find(is_topic) {
+            _ = write!(updated, "\n## {unchanged}");
+        }
+    }
+    updated
+}
+
+/// The figures in the file that `FIGURES_OUT` names.
+fn recorded() -> Vec<Figure> {
+    let path = std::env::var("FIGURES_OUT").expect("FIGURES_OUT names the recorded figures");
+    // A figure borrows its unit for as long as the program runs.
+    let lines = std::fs::read_to_string(path).unwrap().leak().lines();
+    lines
+        .map(|line| serde_json::from_str(line).unwrap())
+        .collect()
 }
 
 /// The table of lanradio beside Snapcast and MPD.

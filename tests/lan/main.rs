@@ -5,6 +5,7 @@
 //!
 //! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
 //! * `unicast`: rooms whose multicast is blocked, lossy or bursty
+//! * `wifi`: links that roam, stall or are slow, beside Snapcast
 //! * `resident`: power cuts, songs on disk, and disks that fail
 //! * `interop`, `apps`, `page`: other RTP software, other clients, and the web page in a browser
 //! * `loopback`: runs on the loopback interface that `tests/cli` leaves out
@@ -50,3 +51,4 @@ mod systems;
 mod takeover;
 mod timetable;
 mod unicast;
+mod wifi;

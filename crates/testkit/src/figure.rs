@@ -15,6 +15,8 @@ pub enum Topic {
     Takeover,
     /// Packet loss and its repair.
     Loss,
+    /// Links that roam, stall or are slow.
+    Wifi,
     /// How closely rooms play together.
     Sync,
     /// Delays that a user notices.

@@ -5,4 +5,4 @@
 
 mod figures;
 mod rooms;
-mod station;
+pub(crate) mod station;
