@@ -126,8 +126,13 @@ impl Node {
             .encoded_ahead()
             .skip_while(|entry| entry.encoding != missing)
             .skip(1);
+        // The scheduled songs of a loop are also the last of its next lap.
+        let is_scheduled = |id| {
+            plan.scheduled(self.play_position())
+                .any(|song| song.id == id)
+        };
         let mut later: Vec<_> = later
-            .filter(|entry| !entry.is_encoded_by(me))
+            .filter(|entry| !entry.is_encoded_by(me) && !is_scheduled(entry.id))
             .map(|entry| entry.encoding)
             .collect();
         later.reverse();
