@@ -33,6 +33,8 @@ pub struct Status<'a> {
     pub title: &'a str,
     /// The station is paused, and no live input plays instead.
     pub is_paused: bool,
+    /// The title says what the command is waiting for, and the other fields are empty.
+    pub is_waiting: bool,
     /// The position in the track.
     pub position: Duration,
     /// The track's length, if known.
@@ -47,6 +49,29 @@ pub struct Status<'a> {
     pub audience: Option<Audience>,
     /// The command-specific part.
     pub kind: Kind<'a>,
+}
+
+impl<'a> Status<'a> {
+    /// The status of a command that waits for other computers, with its `progress` in words.
+    pub(crate) fn waiting(progress: &'a str) -> Status<'a> {
+        Status {
+            title: progress,
+            is_paused: false,
+            is_waiting: true,
+            position: Duration::ZERO,
+            length: None,
+            leader: "",
+            next: "",
+            trouble: None,
+            audience: None,
+            kind: Kind::Send {
+                sent: 0,
+                ahead: Duration::ZERO,
+                encoded: false,
+                sync_us: None,
+            },
+        }
+    }
 }
 
 /// The effect of a problem on the listener, from mildest to worst.

@@ -211,7 +211,12 @@ impl Console for StderrConsole {
                     line_in_ascii
                 };
                 let line = render(status, self.verbose, columns.saturating_sub(1));
-                let text = screen.show(&line, line.width(), columns);
+                // A second Ctrl-C is likely during a wait, and ends the process before it can erase the line.
+                let text = if status.is_waiting {
+                    screen.show_above(&line, line.width(), columns)
+                } else {
+                    screen.show(&line, line.width(), columns)
+                };
                 self.write(text);
                 self.live = self.lines.marker().mark();
             }
@@ -276,6 +281,7 @@ mod tests {
         let status = Status {
             title: &"音楽".repeat(9),
             is_paused: false,
+            is_waiting: false,
             position: Duration::from_secs(8),
             length: Some(Duration::from_secs(321)),
             leader: "",

@@ -20,12 +20,17 @@ const NEXT_COLUMNS: usize = 8;
 const RECOVERY_HOLD_S: u32 = 60;
 /// The longest interval between two log lines, in seconds.
 const MAX_LOG_INTERVAL_S: u32 = 3_600;
+/// The progress of a wait is logged after these seconds, and then at each multiple of the last number.
+const PROGRESS_AT_S: [u32; 6] = [5, 15, 30, 60, 120, 300];
 
 /// Formats the status line to fit `columns`.
 ///
 /// Space is allocated by priority: the start of the title, the position and any problems come first. Then follow the song's length, the
 /// listener count, the statistics (if `with_figures`), the rest of the title, and the next song.
 pub(super) fn line(status: &Status<'_>, with_figures: bool, columns: usize) -> String {
+    if status.is_waiting {
+        return cut(status.title, columns);
+    }
     let title = match status.title {
         title if status.is_paused => format!("♪ paused: {}", sanitize(title)),
         "" => "♪ on air".to_owned(),
@@ -189,6 +194,8 @@ pub(super) struct Log {
     since_logged_s: u32,
     /// Seconds for which the state has been better than the logged one.
     improved_for_s: u32,
+    /// Seconds for which the command has been waiting.
+    waited_s: u32,
 }
 
 /// The state whose changes are logged. It omits the song, which is logged separately when it starts.
@@ -204,6 +211,13 @@ struct Summary {
 impl Log {
     /// Returns whether to log the line now. Call it once a second.
     pub(super) fn is_due(&mut self, status: &Status<'_>) -> bool {
+        if status.is_waiting {
+            self.waited_s += 1;
+            let [.., interval_s] = PROGRESS_AT_S;
+            return PROGRESS_AT_S.contains(&self.waited_s)
+                || self.waited_s.is_multiple_of(interval_s);
+        }
+        self.waited_s = 0;
         let now = Summary::of(status);
         let logged = self.logged;
         let is_as_bad = now.here >= logged.here && now.elsewhere >= logged.elsewhere;
@@ -256,6 +270,7 @@ mod tests {
         Status {
             title: "Girl from Ipanema – Stan Getz",
             is_paused: false,
+            is_waiting: false,
             position: Duration::from_secs(8),
             length: Some(Duration::from_secs(321)),
             leader: "kitchen",
@@ -401,6 +416,15 @@ mod tests {
             line(&elsewhere, false, 39),
             "♪ Girl from Ipa…  0:08 · gaps in livin…"
         );
+    }
+
+    #[test]
+    fn progress_of_a_wait_is_the_whole_line_and_is_logged_ever_less_often() {
+        let status = Status::waiting("copied 3 of 9 songs");
+        assert_eq!(line(&status, true, 79), "copied 3 of 9 songs");
+        let mut log = Log::default();
+        let logged: Vec<_> = (1..=1_000).filter(|_| log.is_due(&status)).collect();
+        assert_eq!(logged, [5, 15, 30, 60, 120, 300, 600, 900]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Drawing and erasing of the status line, robust against terminal resizes.
 //!
-//! The cursor always rests at the start of the line. A terminal that is made narrower wraps the line, and moves the cursor with the
+//! The cursor normally rests at the start of the line. A terminal that is made narrower wraps the line, and moves the cursor with the
 //! character under it. The cursor therefore still marks the start of the line, and everything below it belongs to the line.
 
 /// The status line's state on a terminal.
@@ -10,10 +10,14 @@ pub(super) struct Screen {
     has_escapes: bool,
     /// The width of the line that is on screen, in columns.
     shown: usize,
+    /// The cursor rests on the row below the line.
+    is_above: bool,
 }
 
 /// Returns to the start of the line, and erases to the end of the screen.
 const CLEAR: &str = "\r\u{1b}[J";
+/// Moves the cursor up by one row.
+const UP: &str = "\u{1b}[A";
 /// Turns auto-wrap off. Terminals disagree about the width of emoji, so a line that is too wide must be truncated instead of wrapped.
 const WRAP_OFF: &str = "\u{1b}[?7l";
 const WRAP_ON: &str = "\u{1b}[?7h";
@@ -23,6 +27,7 @@ impl Screen {
         Screen {
             has_escapes,
             shown: 0,
+            is_above: false,
         }
     }
 
@@ -37,6 +42,16 @@ impl Screen {
         }
     }
 
+    /// Like [`Screen::show`], but leaves the cursor on the next row, so that the shell's prompt does not overwrite the line.
+    pub(super) fn show_above(&mut self, line: &str, width: usize, columns: usize) -> String {
+        let mut text = self.show(line, width, columns);
+        if self.has_escapes {
+            self.is_above = true;
+            text.push('\n');
+        }
+        text
+    }
+
     /// Returns the output that erases any line, for a thread that does not know what is on screen.
     pub(super) fn clear_any(mut self, columns: usize) -> String {
         self.shown = columns.saturating_sub(1);
@@ -45,7 +60,9 @@ impl Screen {
 
     /// Returns the output that erases the line.
     pub(super) fn clear(&mut self, columns: usize) -> String {
+        let is_above = std::mem::take(&mut self.is_above);
         match std::mem::take(&mut self.shown) {
+            _ if is_above => format!("{UP}{CLEAR}"),
             0 => String::new(),
             _ if self.has_escapes => CLEAR.into(),
             // Without escapes, overwrite the line with spaces. If a resize has wrapped it, empty rows remain.
@@ -74,6 +91,14 @@ mod tests {
             }
             assert_eq!(screen.clear(80), "", "it is gone");
         }
+    }
+
+    #[test]
+    fn line_above_the_cursor_is_erased_once() {
+        let mut screen = Screen::new(true);
+        assert!(screen.show_above("one", 3, 80).ends_with("\r\n"));
+        assert!(screen.show("two", 3, 80).starts_with(UP));
+        assert_eq!(screen.clear(80), CLEAR);
     }
 
     /// A minimal terminal: lines of text that wrap at its width.

@@ -11,6 +11,7 @@ mod files;
 mod interludes;
 mod joining;
 mod laptops;
+mod leaving;
 mod listing;
 mod live;
 mod partitions;

@@ -5,7 +5,9 @@ use crate::api::error::RequestError;
 use crate::api::request::{Call, Done, Reply};
 use crate::features::station::answers;
 use crate::features::station::request::StationCall;
-use crate::features::station::request::{ChangeQueue, ChangeVolume, GetStatus, Propose};
+use crate::features::station::request::{
+    ChangeQueue, ChangeVolume, FrameRun, GetFrames, GetStatus, Propose,
+};
 use crate::features::station::status::status;
 use crate::features::station::view::NodeView;
 use crate::reporting::monitor::metrics;
@@ -26,7 +28,7 @@ impl Member {
             StationCall::GetRooms(call) => call.respond(|_| Ok(answers::rooms(view))),
             StationCall::GetCover(call) => call.respond(|request| answers::cover(view, request)),
             StationCall::GetPlan(call) => call.respond(|request| answers::plan(view, request)),
-            StationCall::GetFrames(call) => call.respond(|request| answers::frames(view, request)),
+            StationCall::GetFrames(call) => call.respond(|request| self.serve_frames(request, now)),
             StationCall::GetFile(call) => call.respond(|request| answers::file(view, request)),
             StationCall::PlanVolumes(call) => {
                 call.respond(|request| Ok(answers::volume_plan(view, request)))
@@ -83,6 +85,15 @@ impl Member {
             let result = outcome.map(|()| Done::PLAIN).map_err(RequestError::from);
             self.emit(Output::Respond(reply.prepare(result)));
         }
+    }
+
+    fn serve_frames(&mut self, request: GetFrames, now: Instant) -> Result<FrameRun, RequestError> {
+        let track = request.track;
+        let run = answers::frames(&self.view(now), request)?;
+        if !run.bytes.is_empty() {
+            self.engine.handle_served(track, run.next);
+        }
+        Ok(run)
     }
 
     fn metrics(&self, now: Instant) -> String {

@@ -24,18 +24,29 @@ impl MusicSource {
     pub(super) fn take_encoded(&mut self, member: &mut Member, now: Instant) {
         let background = self.pace.frames(now).min(FULL_SPEED);
         let has_room = member.has_room();
-        if !has_room && self.is_urgent && !self.is_scanning() {
-            // The node is leaving, and must not wait for songs that it cannot hold.
+        // The node is leaving, and must not wait for songs that it cannot hold.
+        let is_cut_short = !has_room && self.is_urgent && !self.is_scanning();
+        if is_cut_short && member.engine.node().has_to_encode() {
             member.engine.stop_encoding();
+            member.warn(format!(
+                "the cache is full at {} MiB, so the other computers get only the songs that fit into it (raise --cache)",
+                member.frames.budget_bytes() >> 20
+            ));
         }
         for mut active in std::mem::take(&mut self.encoders) {
             let radio = active.current.filter(|_| active.is_endless);
             let node = member.engine.node();
             let is_stale =
                 radio.is_some_and(|(radio, _)| active.freshness.is_stale(radio, node, now));
+            // No other node can hold all of a song that is never finished.
+            let is_stuck = is_cut_short
+                && node
+                    .plan()
+                    .scheduled(node.play_position())
+                    .all(|song| Some(song.id) != active.current.map(|(song, _)| song));
             let continues = match self
                 .pace_of(&active, background, member)
-                .filter(|_| !is_stale)
+                .filter(|_| !is_stale && !is_stuck)
             {
                 None => {
                     self.abandon(&active, member);

@@ -150,6 +150,9 @@ impl MusicSource {
         if self.is_idle(member) {
             return Ok(());
         }
+        if self.is_urgent {
+            member.engine.keep_upcoming();
+        }
         self.skipped += self.missing.probe(member, &*self.workers, now)?;
         self.queue_files(member)?;
         self.follow_folders(member);

@@ -1,18 +1,29 @@
 //! How a node leaves its station: on request, after its own music, or because the station is locked.
 
-use std::time::Duration;
-
-use super::{Participant, Phase, SECOND};
+use super::copy_wait::CopyWait;
+use super::{Participant, Phase, Role, SECOND};
 use crate::base::debug::{Flaw, has_flaw};
 use crate::base::error::AppError;
 
-/// How often a node that is waiting to leave reminds the user why.
-const REMIND_EVERY: Duration = Duration::from_secs(10);
-const HANDING_OVER: &str = "another computer takes over as soon as it has all of the music; press Ctrl-C again to leave now, or run lanradio stop \
- to end the music in all rooms of the station";
-
 impl Participant {
-    /// Starts to leave the station, and tells the user if that has to wait for other nodes.
+    /// Leaves at the user's request, and explains the wait if there is one.
+    pub(super) fn leave_on_request(&mut self) {
+        let was_leaving = matches!(self.phase, Phase::Leaving { .. });
+        self.leave();
+        let node = self.member.engine.node();
+        if was_leaving || !node.is_leaving() {
+            return;
+        }
+        let leads = node.term().is_some();
+        self.member
+            .note("leaving once the music is copied; to leave now, press Ctrl-C");
+        if leads {
+            self.member
+                .note("to end the music in all rooms of the station, run lanradio stop");
+        }
+    }
+
+    /// Starts to leave the station, which may have to wait for other nodes.
     pub(super) fn leave(&mut self) {
         if matches!(self.phase, Phase::Leaving { .. } | Phase::Done(_)) {
             return;
@@ -20,38 +31,39 @@ impl Participant {
         let engine = &mut self.member.engine;
         let leads = engine.node().term().is_some();
         engine.handle_leave(self.now);
-        let waits = engine.node().is_leaving();
         self.phase = Phase::Leaving {
-            was_follower: waits && !leads,
-            reminded_at: self.now,
+            was_follower: engine.node().is_leaving() && !leads,
         };
-        if waits {
-            let reason = self
-                .sources
-                .still_to_copy(&self.member)
-                .map_or_else(String::new, |reason| reason + "; ");
-            let remedy = if leads {
-                HANDING_OVER
-            } else {
-                "press Ctrl-C again to leave now"
-            };
-            self.member.note(format!("{reason}{remedy}"));
-        }
     }
 
-    /// Reminds the user why this node has not left yet. Call it once a second.
-    pub(super) fn remind_of_leaving(&mut self) {
-        if let Phase::Leaving { reminded_at, .. } = &mut self.phase
-            && self.now.since(*reminded_at) >= REMIND_EVERY
-            && self.member.engine.node().is_leaving()
-        {
-            *reminded_at = self.now;
-            let reason = self.sources.still_to_copy(&self.member);
-            let reason = reason
-                .as_deref()
-                .unwrap_or("the other computers are not ready yet");
-            self.member
-                .note(format!("{reason}; press Ctrl-C again to leave now"));
+    /// Follows the copying that this node waits for. If it stalls, a leaving node gives up, while `add` stays to play its songs. Call it
+    /// once a second.
+    pub(super) fn watch_copying(&mut self) {
+        let node = self.member.engine.node();
+        let is_leaving = node.is_leaving();
+        let is_adding = matches!(self.role, Role::Add(_)) && !node.roster().is_empty();
+        if self.is_done() || !is_leaving && !is_adding {
+            self.copy_wait = None;
+            return;
+        }
+        let member = &mut self.member;
+        let wait = self
+            .copy_wait
+            .get_or_insert_with(|| CopyWait::start(member, self.now));
+        let bitrate_kbps = self.sources.music.encoding.config.bitrate_kbps;
+        if wait.handle_tick(member, bitrate_kbps, self.now) && is_leaving {
+            let progress = member.engine.node().copy_progress();
+            let (copied, songs) = (progress.copied, progress.songs);
+            let loss = if copied < songs {
+                format!(" with {copied} of {songs} songs copied")
+            } else {
+                String::new()
+            };
+            member.warn(format!(
+                "leaving{loss}, because copying has stalled: the other computers' caches are full (raise --cache there), or they \
+                 cannot reach this one (run lanradio doctor)"
+            ));
+            member.engine.stop_waiting();
         }
     }
 

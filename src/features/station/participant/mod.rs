@@ -11,6 +11,7 @@
 
 mod adding;
 mod bridging;
+mod copy_wait;
 mod events;
 mod idle_pause;
 mod interruptions;
@@ -85,8 +86,6 @@ enum Phase {
     /// The node is leaving, and may be waiting for others to copy its music.
     Leaving {
         was_follower: bool,
-        /// When the user was last told why the node is waiting.
-        reminded_at: Instant,
     },
     Done(Result<(), AppError>),
 }
@@ -123,6 +122,8 @@ pub(crate) struct Participant {
     progress: symptoms::Progress,
     reporter: Reporter,
     status_line: StatusLine,
+    /// `None` unless the node waits for others to copy its songs.
+    copy_wait: Option<copy_wait::CopyWait>,
     hints: waiting::Hints,
     /// The final counters are due once the player is flushed.
     final_stats_due: bool,
@@ -165,6 +166,7 @@ impl Participant {
             has_heard: false,
             end_reason: None,
             status_line: StatusLine::default(),
+            copy_wait: None,
             hints: Default::default(),
             final_stats_due: false,
             progress: Default::default(),
@@ -249,7 +251,7 @@ impl Participant {
             live.end(&mut self.member, now);
         }
         self.sources.music.handle_leave(&mut self.member);
-        self.leave();
+        self.leave_on_request();
     }
 
     /// Leaves the station in order to move to another one. The runtime then calls [`Participant::restart`].
@@ -259,7 +261,6 @@ impl Participant {
             self.member.engine.handle_leave(now);
             self.phase = Phase::Leaving {
                 was_follower: false,
-                reminded_at: now,
             };
         }
     }
@@ -321,10 +322,11 @@ impl Participant {
     pub(crate) fn show_status(&self, show: impl FnOnce(&Status<'_>)) {
         let member = &self.member;
         let sync_us = reporter::in_step(member, self.speaker).map(|in_step| in_step.error_us);
+        if let Some(wait) = &self.copy_wait {
+            return show(&Status::waiting(wait.line()));
+        }
         match self.role {
             Role::Bridge(_) => {}
-            // The line would be in the way of the shell's prompt after a second Ctrl-C.
-            _ if member.engine.node().is_leaving() => {}
             _ if self.is_off() => {}
             _ if self.role.sends() => {
                 StatusLine::show_sending(member, &self.sources, sync_us, show)
@@ -438,7 +440,7 @@ impl Participant {
             _ => {
                 self.give_hints();
                 self.with_reporter(Reporter::handle_tick);
-                self.remind_of_leaving();
+                self.watch_copying();
             }
         }
         self.keep_device_open();

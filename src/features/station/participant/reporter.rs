@@ -179,11 +179,7 @@ impl Reporter {
 
     fn report_all_copied(&mut self, cx: &mut Context<'_>) {
         let songs = cx.sources.music.playable();
-        if songs > 1
-            && self.song_copied
-            && !self.all_copied
-            && cx.sources.still_to_copy(cx.member).is_none()
-        {
+        if songs > 1 && self.song_copied && !self.all_copied && cx.sources.is_copied(cx.member) {
             self.all_copied = true;
             cx.member.note(format!("all {songs} songs are copied"));
         }

@@ -7,7 +7,6 @@ use crate::features::station::announcement::Announcement;
 use crate::features::station::live_source::LiveSource;
 use crate::features::station::member::Member;
 use crate::features::station::music_source::MusicSource;
-use crate::reporting::monitor::health_details::clock;
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::uploads::{Place, Upload};
 use crate::sources::workers::{Threads, Workers};
@@ -42,13 +41,12 @@ impl Sources {
         Sources::new(encoding, Rc::new(Threads))
     }
 
-    /// Describes the music that would be lost if this node left now, if any.
-    pub(super) fn still_to_copy(&self, member: &Member) -> Option<String> {
-        if self.music.is_open() {
-            return Some("not all songs have been copied yet".into());
-        }
-        let music = member.engine.node().unsafe_music(&member.frames);
-        (!music.is_zero()).then(|| format!("{} of music has not been copied yet", clock(music)))
+    /// Whether other nodes hold all of this node's songs.
+    pub(super) fn is_copied(&self, member: &Member) -> bool {
+        let node = member.engine.node();
+        !self.music.is_open()
+            && !node.has_stopped_encoding()
+            && node.unsafe_music(&member.frames).is_zero()
     }
 
     pub(super) fn handle_upload(&mut self, upload: Upload, member: &mut Member) {

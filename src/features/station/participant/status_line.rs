@@ -39,6 +39,7 @@ impl StatusLine {
         show(&Status {
             title: &sanitize(&title_of(&playing.title, &playing.artist)),
             is_paused: is_paused(member),
+            is_waiting: false,
             position: playing.position,
             length: playing.duration,
             leader: &sanitize(node.leader_name()),
@@ -83,6 +84,7 @@ impl StatusLine {
         show(&Status {
             title: &self.title,
             is_paused: is_paused(member),
+            is_waiting: false,
             position: position.or(player.track_position()).unwrap_or_default(),
             length: length.map(|frames| FRAME * frames as u32),
             leader: &sanitize(player.leader_name()),
@@ -105,6 +107,7 @@ impl StatusLine {
         show(&Status {
             title: &self.foreign_title,
             is_paused: false,
+            is_waiting: false,
             position: FRAME.saturating_mul(foreign.frames() as u32),
             length: None,
             leader: "",

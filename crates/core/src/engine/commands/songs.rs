@@ -67,6 +67,21 @@ impl Engine {
         self.node.begin_encoding(song)
     }
 
+    /// Keeps all of this node's upcoming songs in memory, because it is waiting for others to copy them.
+    pub fn keep_upcoming(&mut self) {
+        self.node.keep_upcoming();
+    }
+
+    /// Records that another node was sent the frames of an encoding up to `end`.
+    pub fn handle_served(&mut self, encoding: TrackId, end: u64) {
+        self.node.handle_served(encoding, end);
+    }
+
+    /// Makes a leaving node give up on the copies that other nodes still lack.
+    pub fn stop_waiting(&mut self) {
+        self.node.stop_waiting();
+    }
+
     /// Stops the encoding of further songs, because this node is leaving and has no room for them.
     pub fn stop_encoding(&mut self) {
         self.node.stop_encoding();

@@ -87,6 +87,17 @@ impl Node {
         Duration::from_micros(lengths.sum::<u64>().saturating_mul(FRAME_MICROS))
     }
 
+    /// Makes a leaving node give up on the copies that others still lack. A leader hands over to any eligible heir. If there is none, or
+    /// on a second call, it ends the station.
+    pub(crate) fn stop_waiting(&mut self) {
+        let is_again = std::mem::replace(&mut self.common.has_stopped_waiting, true);
+        let hands_over = !is_again && self.term().is_some() && self.is_dispensable();
+        if !hands_over {
+            self.handle_leave(self.common.latest);
+        }
+        self.common.timers.is_due = true;
+    }
+
     /// Makes this follower leave as soon as its songs are safe. A second call makes it leave at once.
     pub(super) fn depart(&mut self) {
         let is_again = std::mem::replace(&mut self.common.departs, true);
@@ -97,6 +108,7 @@ impl Node {
 
     /// Continues a requested departure: a follower leaves once its songs are safe, and a node that was elected meanwhile hands over.
     pub(super) fn tick_departure(&mut self) {
+        self.review_served();
         match &self.role {
             _ if !self.common.departs => {}
             Role::Following(_) if !self.has_unsafe_songs() => self.become_gone(),

@@ -55,6 +55,7 @@
 
 mod clock_sync;
 mod commands;
+mod copy_progress;
 mod delivery;
 mod departing;
 mod dispatch;
@@ -112,6 +113,7 @@ use super::undo::History;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
+pub use copy_progress::CopyProgress;
 pub use interface::{Config, Event, Fetch, Output, Playing, StreamPacket, Verdict};
 use lanradio_wire::control::{MAX_NAME_BYTES, Message};
 pub use lanradio_wire::frames::Frames;
@@ -200,6 +202,9 @@ struct Common {
     room: Room,
     /// The node leaves as soon as its songs are safe or its station has ended. It may still be elected meanwhile.
     departs: bool,
+    /// The node is leaving, and hands over to an heir that lacks some of the music.
+    has_stopped_waiting: bool,
+    served: copy_progress::Served,
     delivery: Delivery,
     /// The stream arrives by neither multicast nor subscription.
     is_polling: bool,
@@ -273,6 +278,8 @@ impl Node {
             shuffled_request: None,
             room: Room::new(config.node),
             departs: false,
+            has_stopped_waiting: false,
+            served: Default::default(),
             delivery: Delivery::default(),
             is_polling: false,
             fetches: false,

@@ -136,6 +136,16 @@ impl Node {
             .has_to_encode(&self.common.session.plan, self.play_position())
     }
 
+    /// Keeps all of this node's upcoming songs in memory; see [`Supplier::keep_upcoming`].
+    pub(crate) fn keep_upcoming(&mut self) {
+        self.common.supplier.keep_upcoming();
+    }
+
+    /// Whether this node has left songs unencoded for lack of room.
+    pub fn has_stopped_encoding(&self) -> bool {
+        self.common.supplier.has_stopped_encoding()
+    }
+
     /// Stops the encoding of further songs, because this node is leaving and has no room for them.
     pub(crate) fn stop_encoding(&mut self) {
         self.common.supplier.stop_encoding();

@@ -139,6 +139,16 @@ impl Supplier {
         self.encodings.iter()
     }
 
+    /// Makes all upcoming songs indispensable from now on. Other nodes drop their copies of a song that is dropped here.
+    pub fn keep_upcoming(&mut self) {
+        self.encodings.keep_upcoming();
+    }
+
+    /// Whether [`Supplier::stop_encoding`] has been called.
+    pub fn has_stopped_encoding(&self) -> bool {
+        self.encodings.has_stopped()
+    }
+
     /// Stops encoding further songs. The remaining ones become unavailable when this node has left.
     pub fn stop_encoding(&mut self) {
         self.encodings.stop();
@@ -282,7 +292,7 @@ impl Supplier {
         let mut ahead = [0; 2];
         let late = queue
             .encoded_ahead()
-            .filter(|entry| entry.owner == self.me)
+            .filter(|entry| entry.owner == self.me && !self.encodings.keeps_upcoming())
             .filter(|entry| {
                 let lane = usize::from(entry.turn == Turn::Fallback);
                 let is_late = ahead[lane] >= DROPPABLE_DISTANCE

@@ -12,6 +12,8 @@ pub(super) struct OwnEncodings {
     entries: BTreeMap<EntryId, SharedEntry>,
     /// The entries whose first encoding id may already name some packets.
     used: BTreeSet<EntryId>,
+    /// No upcoming song is dropped to be encoded again later, because the node is waiting for others to copy them all.
+    keeps_upcoming: bool,
     /// The node encodes no further song, because it is leaving and has no room for one.
     has_stopped: bool,
     /// The node begins to encode no further pick, because it is leaving.
@@ -69,6 +71,14 @@ impl OwnEncodings {
         if self.used.len() > 2 * queue.len() {
             self.used.retain(|id| !queue.has_dropped(*id));
         }
+    }
+
+    pub(super) fn keep_upcoming(&mut self) {
+        self.keeps_upcoming = true;
+    }
+
+    pub(super) fn keeps_upcoming(&self) -> bool {
+        self.keeps_upcoming
     }
 
     pub(super) fn stop(&mut self) {

@@ -57,7 +57,7 @@ impl Leader {
             .supplier
             .has_songs_to_come(&node.session.plan, self.next())
             && predecessor.is_some_and(|before| before.addr == peer.addr);
-        peer.standing.eligible && (holds_enough || has_led)
+        peer.standing.eligible && (holds_enough || has_led || node.has_stopped_waiting)
     }
 
     /// Whether a successor has been named.
@@ -112,8 +112,9 @@ impl Leader {
     }
 
     fn make_offer(&mut self, node: &mut Common, mut leaving: Leaving, next: FrameIndex) -> Flow {
-        let has_more_to_send = node.supplier.is_adding()
-            || node.supplier.has_to_encode(&node.session.plan, self.next());
+        let has_more_to_send = !node.has_stopped_waiting
+            && (node.supplier.is_adding()
+                || node.supplier.has_to_encode(&node.session.plan, self.next()));
         let heirs = node.session.roster.heirs().iter().copied();
         let untried: Vec<_> = heirs.filter(|heir| !leaving.tried.contains(heir)).collect();
         let heir = untried

@@ -1,0 +1,212 @@
+//! Tests of a sender that leaves, and of `add`, with more music than a running node keeps in memory.
+
+use std::time::Duration;
+
+use super::world::{Id, World};
+use super::{Flags, flags, looped, no_standby};
+use crate::features::station::participant::{Place, Role};
+use lanradio_wire::command::Change;
+
+const SONGS: usize = 30;
+/// All songs together last two hours.
+const SONG_S: u64 = 240;
+const SONG_FRAMES: u64 = SONG_S * 50;
+
+fn folder() -> (World, Vec<String>) {
+    let world = World::new();
+    let names: Vec<_> = (10..10 + SONGS).map(|n| format!("s{n}")).collect();
+    for name in &names {
+        world.disk.put(name, SONG_S);
+    }
+    // The packets have the size of real ones, so that the caches' limits apply.
+    world.disk.set_packet_bytes(320);
+    (world, names)
+}
+
+fn with_cache(mib: u64, flags: Flags) -> Flags {
+    Flags {
+        cache_bytes: mib << 20,
+        ..flags
+    }
+}
+
+/// Starts a room and a sender of the folder, and asks the sender to stop after ten seconds.
+fn stopped_sender(room: &Flags, sender: &Flags) -> (World, Vec<String>, Id, Id) {
+    let (mut world, names) = folder();
+    let room = world.listen("study", room);
+    let sender = world.send("kitchen", &names, sender);
+    world.run(10.0);
+    world[sender].is_stopping = true;
+    (world, names, room, sender)
+}
+
+/// Runs until a command has succeeded, and returns its status line of each second.
+#[track_caller]
+fn wait_exit(world: &mut World, id: Id, limit_s: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    while world[id].exit.is_none() {
+        assert!(lines.len() < limit_s, "{:?}", lines.last());
+        world.run(1.0);
+        lines.push(world[id].status.0.clone());
+    }
+    world.wait_success(id);
+    lines
+}
+
+#[track_caller]
+fn assert_each_encoded_once(world: &World, names: &[String]) {
+    for name in names {
+        assert_eq!(world.disk.frames_encoded(name), SONG_FRAMES, "{name}");
+    }
+}
+
+#[track_caller]
+fn assert_plays_on(world: &mut World, room: Id) {
+    world.run(10.0);
+    assert!(world[room].member().engine.node().term().is_some());
+    assert!(world[room].heard.iter().all(Option::is_some));
+}
+
+/// The number that follows `words` in a line.
+fn number_after(words: &str, line: &str) -> Option<u64> {
+    let (_, rest) = line.split_once(words)?;
+    rest.split([' ', ':']).next()?.parse().ok()
+}
+
+#[test]
+#[ignore = "slow"]
+fn leaving_sender_encodes_two_hours_once_and_hands_all_of_them_over() {
+    for sender in [flags(), looped()] {
+        let (mut world, names, room, sender) =
+            stopped_sender(&with_cache(512, flags()), &with_cache(512, sender));
+        wait_exit(&mut world, sender, 60);
+        assert_each_encoded_once(&world, &names);
+        assert_plays_on(&mut world, room);
+        assert_eq!(world[room].copied(), SONGS);
+        assert_eq!(world[sender].warnings(), [""; 0]);
+        assert!(world[sender].says("to leave now, press Ctrl-C"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn add_encodes_two_hours_once_and_shows_its_progress() {
+    let (mut world, names) = folder();
+    let large = with_cache(512, flags());
+    let room = world.listen("study", &large);
+    let sources = world.music(&names, true, &large);
+    let adder = world.start("adder", &large, Role::Add(Place::End), sources);
+    let lines = wait_exit(&mut world, adder, 60);
+    assert_each_encoded_once(&world, &names);
+    assert_plays_on(&mut world, room);
+    assert_eq!(world[room].copied(), SONGS);
+    assert!(lines.iter().any(|line| line.contains(" of 30 songs")));
+    assert!(!world[adder].says("Ctrl-C"), "{:?}", world[adder].lines);
+}
+
+#[test]
+#[ignore = "slow"]
+fn sender_that_has_joined_a_station_leaves_once_its_two_hours_are_copied() {
+    let (mut world, names) = folder();
+    let large = with_cache(512, flags());
+    world.disk.put("first", 600);
+    let leader = world.send("hall", &["first"], &large);
+    world.run(2.0);
+    let sender = world.send("kitchen", &names, &large);
+    world.run(10.0);
+    world[sender].is_stopping = true;
+    wait_exit(&mut world, sender, 60);
+    assert_each_encoded_once(&world, &names);
+    world.run(2.0);
+    assert_eq!(world[leader].copied(), SONGS);
+}
+
+#[test]
+#[ignore = "slow"]
+fn progress_on_a_slow_link_is_true_and_fits_a_terminal() {
+    let (mut world, names) = folder();
+    let room = world.listen("study", &with_cache(512, flags()));
+    world[room].fetch_delay = Duration::from_millis(400);
+    let sender = world.send("kitchen", &names, &with_cache(512, looped()));
+    world.run(10.0);
+    // The watermarks of a loop begin with the first song, which is now the last to be copied.
+    world.change(sender, Change::Next(None));
+    world.run(10.0);
+    world[sender].is_stopping = true;
+    let lines = wait_exit(&mut world, sender, 900);
+    assert!(lines.len() > 120, "it has waited for {} s", lines.len());
+    assert!(lines.iter().all(|line| line.len() < 80));
+    assert_eq!(world[sender].warnings(), [""; 0]);
+
+    let half = lines.len() / 2;
+    let line = &lines[half];
+    let copied = number_after("copied ", line).unwrap();
+    assert!((13..=18).contains(&copied), "{line}");
+    let unit_s = if line.contains(" min left") { 60 } else { 1 };
+    let left_s = number_after("about ", line).unwrap() * unit_s;
+    assert!(
+        left_s.abs_diff(half as u64) <= 15 + unit_s / 2,
+        "{line}, {half} s"
+    );
+    let kept_min = number_after("would keep ", line).unwrap();
+    let kept_min = if line.matches(':').count() == 2 {
+        kept_min * 60
+    } else {
+        kept_min
+    };
+    assert!(kept_min.abs_diff(copied * SONG_S / 60) <= 12, "{line}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn sender_with_a_small_cache_hands_over_the_songs_that_fit() {
+    for sender in [flags(), looped()] {
+        let (mut world, _, room, sender) =
+            stopped_sender(&with_cache(512, flags()), &with_cache(20, sender));
+        wait_exit(&mut world, sender, 20);
+        let warnings = world[sender].warnings();
+        assert!(matches!(warnings[..], [text] if text.contains("cache is full at 20 MiB")));
+        assert!(!world[sender].says("songs are copied"));
+        assert_plays_on(&mut world, room);
+        assert!((4..=5).contains(&world[room].copied()));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sender_hands_over_what_the_room_can_hold() {
+    for sender in [flags(), looped()] {
+        let (mut world, names, room, sender) =
+            stopped_sender(&with_cache(20, flags()), &with_cache(512, sender));
+        let lines = wait_exit(&mut world, sender, 130);
+        assert!(!lines[60].contains(" left"), "{}", lines[60]);
+        assert_each_encoded_once(&world, &names);
+        let copied = world[room].copied();
+        let words = format!("leaving with {copied} of 30 songs copied");
+        assert!(world[sender].says(&words), "{:?}", world[sender].lines);
+        assert_plays_on(&mut world, room);
+        world.run(SONG_S as f64);
+        assert_eq!(world[room].songs(), ["s10", "s11"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sender_that_nobody_can_copy_from_ends_the_music_after_a_minute() {
+    let hidden = Flags {
+        hides_api: true,
+        ..with_cache(512, looped())
+    };
+    let (mut world, _, room, sender) = stopped_sender(&flags(), &hidden);
+    wait_exit(&mut world, sender, 65);
+    assert!(world[sender].says("leaving with 0 of 30 songs copied"));
+    assert_eq!(world.wait_event(room, "off_air")["reason"], "left");
+}
+
+#[test]
+fn sender_without_a_standby_leaves_at_once() {
+    let (mut world, _, room, sender) = stopped_sender(&no_standby(), &flags());
+    wait_exit(&mut world, sender, 1);
+    assert!(!world[sender].says("Ctrl-C"));
+    assert_eq!(world.wait_event(room, "off_air")["reason"], "left");
+}
