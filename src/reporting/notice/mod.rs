@@ -249,9 +249,9 @@ impl Notice {
             Notice::CoverEnd { frame, sent } => {
                 Detail(format!("covered {sent} frames for the sender, up to frame {frame}"))
             }
-            Notice::TookOver { .. } => Note("this computer sends the music now".into()),
-            Notice::Solo { .. } => Note("no other computer is left; continuing alone".into()),
-            Notice::SteppedDown { .. } => Note("this computer no longer sends the music".into()),
+            Notice::TookOver { frame, .. } => Detail(format!("taking over from frame {frame}")),
+            Notice::Solo { frame } => Detail(format!("no other computer answers: playing from frame {frame} without one")),
+            Notice::SteppedDown { .. } => Detail("this computer no longer sends the music".into()),
             Notice::HandedOver { .. } => Note(
                 "another computer has taken over, and the music continues (lanradio stop ends it in all rooms of the station)".into(),
             ),

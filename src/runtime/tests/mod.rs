@@ -28,6 +28,7 @@ mod slow_links;
 mod song_cache;
 mod status;
 mod storage;
+mod takeover_lines;
 mod temporary_moves;
 mod timetable;
 mod tone;

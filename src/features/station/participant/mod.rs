@@ -23,6 +23,7 @@ mod reporter;
 mod sources;
 mod status_line;
 pub(crate) mod symptoms;
+mod takeovers;
 mod waiting;
 
 use std::time::Duration;
@@ -124,6 +125,7 @@ pub(crate) struct Participant {
     status_line: StatusLine,
     /// `None` unless the node waits for others to copy its songs.
     copy_wait: Option<copy_wait::CopyWait>,
+    takeovers: takeovers::Takeovers,
     hints: waiting::Hints,
     /// The final counters are due once the player is flushed.
     final_stats_due: bool,
@@ -167,6 +169,7 @@ impl Participant {
             end_reason: None,
             status_line: StatusLine::default(),
             copy_wait: None,
+            takeovers: Default::default(),
             hints: Default::default(),
             final_stats_due: false,
             progress: Default::default(),
@@ -407,6 +410,10 @@ impl Participant {
             return;
         }
         self.watch_audience();
+        if !matches!(self.role, Role::Bridge(_)) {
+            self.takeovers
+                .watch(&mut self.member, self.speaker, self.now);
+        }
         if self.now >= self.next_tick {
             self.detect_sleep(self.now);
             self.next_tick = self.now + SECOND;

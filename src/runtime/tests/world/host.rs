@@ -49,6 +49,8 @@ pub(in super::super) struct Host {
     pub(in super::super) events: Vec<Value>,
     /// Its console, with `-v`.
     pub(in super::super) lines: Vec<String>,
+    /// Its console without `-v`, and without warnings.
+    pub(in super::super) notes: Vec<String>,
     /// The last live line: title and leader.
     pub(in super::super) status: (String, String),
     /// The same line shows a pause.
@@ -158,6 +160,7 @@ impl Host {
             exit: None,
             events: Vec::new(),
             lines: Vec::new(),
+            notes: Vec::new(),
             status: Default::default(),
             shows_pause: false,
             outlook: Default::default(),
@@ -350,6 +353,9 @@ impl Host {
     }
 
     fn record(&mut self, notice: &Notice) {
+        if let Some(Line::Note(text)) = notice.line(Clock::new()) {
+            self.notes.push(text);
+        }
         if let Some(Line::Detail(text) | Line::Note(text) | Line::Warning(text)) =
             notice.line(Clock::new())
         {
