@@ -193,6 +193,7 @@ impl<P: Platform> Services<P> {
     pub(crate) fn handle_tick(&mut self) {
         let now = self.now();
         self.session.expire();
+        self.participant.give_hints(&self.site);
         if let Some(failure) = self
             .speaker
             .as_mut()

@@ -36,6 +36,7 @@ mod tuning;
 mod unicast;
 mod unused_stations;
 mod uploads;
+mod waiting;
 mod world;
 
 use std::path::{Path, PathBuf};

@@ -445,24 +445,12 @@ impl Participant {
         match &mut self.role {
             Role::Bridge(side) => side.tick(&mut self.member, self.now),
             _ => {
-                self.give_hints();
                 self.with_reporter(Reporter::handle_tick);
                 self.watch_copying();
             }
         }
         self.keep_device_open();
         self.member.emit(Output::Tick);
-    }
-
-    fn give_hints(&mut self) {
-        match self.role {
-            Role::Send => self.hints.report_unheard(&mut self.member),
-            Role::Listen { .. } if !self.has_heard && !self.is_off() => {
-                let waited = self.now.since(self.started);
-                self.hints.report_waiting(waited, &mut self.member);
-            }
-            _ => {}
-        }
     }
 
     fn with_reporter(&mut self, report: impl FnOnce(&mut Reporter, &mut reporter::Context<'_>)) {
