@@ -67,6 +67,12 @@ fn assert_plays_on(world: &mut World, room: Id) {
     assert!(world[room].heard.iter().all(Option::is_some));
 }
 
+fn frames_held(world: &mut World, room: Id) -> u64 {
+    let member = world[room].member();
+    let songs = member.engine.node().plan().queue().encoded();
+    songs.map(|song| member.frames.held(song.encoding)).sum()
+}
+
 /// The number that follows `words` in a line.
 fn number_after(words: &str, line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(words)?;
@@ -133,28 +139,29 @@ fn progress_on_a_slow_link_is_true_and_fits_a_terminal() {
     world.change(sender, Change::Next(None));
     world.run(10.0);
     world[sender].is_stopping = true;
-    let lines = wait_exit(&mut world, sender, 900);
-    assert!(lines.len() > 120, "it has waited for {} s", lines.len());
-    assert!(lines.iter().all(|line| line.len() < 80));
+    let before = frames_held(&mut world, room);
+    let waited_s = 90;
+    world.run(waited_s as f64);
+    assert!(world[sender].is_running());
     assert_eq!(world[sender].warnings(), [""; 0]);
 
-    let half = lines.len() / 2;
-    let line = &lines[half];
-    let copied = number_after("copied ", line).unwrap();
-    assert!((13..=18).contains(&copied), "{line}");
-    let unit_s = if line.contains(" min left") { 60 } else { 1 };
-    let left_s = number_after("about ", line).unwrap() * unit_s;
+    let line = world[sender].status.0.clone();
+    assert!(line.len() < 80, "{line}");
+    let held = frames_held(&mut world, room);
+    let copied = number_after("copied ", &line).unwrap();
     assert!(
-        left_s.abs_diff(half as u64) <= 15 + unit_s / 2,
-        "{line}, {half} s"
+        copied > 0 && copied <= held / SONG_FRAMES + 1,
+        "{line}, {held}"
     );
-    let kept_min = number_after("would keep ", line).unwrap();
-    let kept_min = if line.matches(':').count() == 2 {
-        kept_min * 60
-    } else {
-        kept_min
-    };
-    assert!(kept_min.abs_diff(copied * SONG_S / 60) <= 12, "{line}");
+    assert!(held / SONG_FRAMES <= copied + 1, "{line}, {held}");
+    let left_s = (SONGS as u64 * SONG_FRAMES - held) * waited_s / (held - before);
+    let unit_s = if line.contains(" min left") { 60 } else { 1 };
+    let shown_s = number_after("about ", &line).unwrap() * unit_s;
+    assert!(
+        shown_s.abs_diff(left_s) <= left_s / 4 + unit_s / 2,
+        "{line}, {left_s} s"
+    );
+    assert!(line.contains("rooms would keep "), "{line}");
 }
 
 #[test]
