@@ -37,6 +37,16 @@ use lanradio_sys::wait::Waker;
 use lanradio_wire::Channel;
 use lanradio_wire::time::Instant;
 
+/// The state of the connections to a computer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in super::super) enum Tcp {
+    Open,
+    /// Its firewall drops them.
+    Blocked,
+    /// The requests arrive, but the responses do not.
+    Stalled,
+}
+
 /// A process, and what it has put out.
 pub(in super::super) struct Host {
     pub(in super::super) addr: SocketAddr,
@@ -44,6 +54,8 @@ pub(in super::super) struct Host {
     pub(in super::super) network: usize,
     /// How long each of its HTTP requests takes to reach the server.
     pub(in super::super) fetch_delay: Duration,
+    /// What becomes of the connections that other computers make to it.
+    pub(in super::super) tcp: Tcp,
     pub(in super::super) exit: Option<Result<(), AppError>>,
     /// Its events, as they appear in the file.
     pub(in super::super) events: Vec<Value>,
@@ -157,6 +169,7 @@ impl Host {
             addr,
             network: flags.network,
             fetch_delay: Duration::ZERO,
+            tcp: Tcp::Open,
             exit: None,
             events: Vec::new(),
             lines: Vec::new(),

@@ -11,7 +11,7 @@ use axum::http::Method;
 use tokio::runtime::{Builder, Runtime};
 
 use super::Id;
-use super::host::{Host, Input};
+use super::host::{Host, Input, Tcp};
 use super::links::{self, Links, Step};
 use crate::base::stall_timer::StallTimer;
 use crate::network::http_client::{Fetched, Job, Stage};
@@ -138,6 +138,15 @@ impl Exchange {
         }
         let server = hosts.iter().position(|host| host.addr == job.addr);
         let server = server.filter(|server| hosts[*server].network == client.network)?;
+        let is_local = job.addr.ip() == client.addr.ip();
+        let tcp = if is_local {
+            Tcp::Open
+        } else {
+            hosts[server].tcp
+        };
+        if tcp == Tcp::Blocked {
+            return None;
+        }
         let Some(service) = hosts[server].http() else {
             return Some(Fetched::failed(
                 job.key,
@@ -170,7 +179,7 @@ impl Exchange {
             };
             self.answer = Some(answer);
         }
-        let (status, body) = self.answer.as_ref()?;
+        let (status, body) = self.answer.as_ref().filter(|_| tcp != Tcp::Stalled)?;
         match (&mut self.connection, status) {
             (Some(connection), _) if connection.step == Step::Serving => {
                 connection.respond(body.len() as u64, now.as_micros());
