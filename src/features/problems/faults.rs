@@ -41,7 +41,7 @@ fn is_common_buffer(one: &Reported<'_>, all: &[Reported<'_>], view: &View) -> bo
         && alike.count() >= speakers.filter(|speaker| speaker.is_online()).count()
 }
 
-/// `None` for a fault that the timetable words, because that needs its rules.
+/// `None` for the faults of copying, which are worded together, and for those that the timetable words, because that needs its rules.
 fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
     let Reported { node, fault, .. } = reported;
     let name = &node.name;
@@ -148,7 +148,11 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             node,
             view,
         ),
-        Cause::MusicCannotStart | Cause::BellRangEarly => return None,
+        Cause::Unreachable
+        | Cause::CannotConnect
+        | Cause::CopyStalled
+        | Cause::MusicCannotStart
+        | Cause::BellRangEarly => return None,
         Cause::DiskFull => of_disk(Code::DiskFull, "is full", "free some space on it"),
         Cause::DiskReadOnly => of_disk(
             Code::DiskReadOnly,

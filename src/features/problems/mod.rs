@@ -4,6 +4,7 @@
 //! timetable. So the list needs no leader and no music on air, and any node that is running can say what is wrong.
 
 mod consequences;
+mod copies;
 mod faults;
 mod folders;
 
@@ -17,6 +18,7 @@ use crate::features::site::problems::offline_speakers;
 use crate::reporting::monitor::problem::{Code, Condition, Problem};
 use crate::reporting::notice::Notice;
 use lanradio_core::site::{FaultLog, Site, Symptom};
+use lanradio_sys::system::firewall;
 use lanradio_wire::site::Fault;
 use lanradio_wire::time::Instant;
 
@@ -53,6 +55,8 @@ pub(crate) struct Inputs<'a> {
     pub(crate) timetable: Vec<Condition>,
     /// The timetable has yet to look up some of its music, so the next review is due soon.
     pub(crate) has_unchecked_music: bool,
+    /// The first of the ports that a firewall has to admit.
+    pub(crate) media_port: u16,
     /// Changes with the site, the library and the timetable.
     pub(crate) revision: u64,
     /// The time of day at `now`.
@@ -80,7 +84,11 @@ impl ProblemService {
     /// Compiles the list again, and reports what has changed.
     pub(crate) fn review(&mut self, inputs: Inputs<'_>) {
         let Inputs {
-            site, time, now, ..
+            site,
+            media_port,
+            time,
+            now,
+            ..
         } = inputs;
         let has_started = now.since(site.started()) >= STARTS_WITHIN;
         let is_complete = has_started && !inputs.has_unchecked_music;
@@ -99,11 +107,8 @@ impl ProblemService {
             let problem = Problem::new(&condition, old.filter(is_close).unwrap_or(since));
             if known.is_none_or(|known| problem.level < known.problem.level) {
                 self.report(problem.clone(), true);
-                // The other problems have a warning where they arise.
-                let needs_warning = matches!(condition.code, Code::OutOfStep | Code::OutputMuted);
-                if needs_warning && condition.room.as_ref() == Some(&site.presence().name) {
-                    self.notices.push_back(Notice::Warning(condition.warning()));
-                }
+                let warning = own_warning(condition, &site.presence().name, media_port);
+                self.notices.extend(warning.map(Notice::Warning));
             }
             self.entries.insert(key, Entry { problem, listed });
         }
@@ -145,11 +150,27 @@ fn conditions(inputs: Inputs<'_>, has_started: bool) -> BTreeMap<(Code, String),
         all.retain(|condition| condition.code != Code::MusicCannotStart);
     }
     faults::add_conditions(site.faults(now), &view, &mut all);
+    all.extend(copies::conditions(site.faults(now)));
     consequences::demote(&mut all, &view);
     let keyed = all.into_iter();
     keyed
         .map(|condition| ((condition.code, condition.subject.clone()), condition))
         .collect()
+}
+
+/// The warning for the terminal of the node called `name`, if the condition is its own. The other problems have a warning where they arise.
+fn own_warning(condition: Condition, name: &str, media_port: u16) -> Option<String> {
+    match condition.code {
+        Code::OutOfStep | Code::OutputMuted if condition.room.as_deref() == Some(name) => {
+            Some(condition.warning())
+        }
+        Code::NoConnection if condition.computer.as_deref() == Some(name) => Some(
+            condition
+                .with_remedy(&firewall::advice(media_port))
+                .warning(),
+        ),
+        _ => None,
+    }
 }
 
 fn whole_seconds_before(time: Timestamp, duration: Duration) -> Timestamp {

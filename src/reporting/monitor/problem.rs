@@ -41,7 +41,7 @@ pub struct Problem {
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ProblemLevel"))]
 #[serde(rename_all = "snake_case")]
 pub enum Level {
-    /// A room is silent or disturbed, or a bell, the alarm or stored data is at risk.
+    /// A room is silent or disturbed, or a takeover, a bell, the alarm or stored data is at risk.
     #[default]
     Urgent,
     /// It can wait, or only follows from another problem.
@@ -81,6 +81,10 @@ pub enum Code {
     FolderUnavailable,
     /// Songs in a station's queue cannot be played.
     SongsUnavailable,
+    /// Nodes cannot connect to a computer to copy its music, as behind a firewall.
+    NoConnection,
+    /// Nodes connect to a computer, but their copies of its music do not grow.
+    CopyStalled,
     /// A station's quorum is above 1, but not more than half of its nodes.
     QuorumTooLow,
     /// A computer's disk is full.
@@ -162,7 +166,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 29] = [
+    pub(crate) const ALL: [Code; 31] = [
         Code::RoomOffline,
         Code::NoDevice,
         Code::OutputMuted,
@@ -177,6 +181,8 @@ impl Code {
         Code::MusicCannotStart,
         Code::FolderUnavailable,
         Code::SongsUnavailable,
+        Code::NoConnection,
+        Code::CopyStalled,
         Code::QuorumTooLow,
         Code::DiskFull,
         Code::DiskReadOnly,
@@ -286,6 +292,12 @@ impl Condition {
     #[must_use]
     pub(crate) fn lasting(self, duration: Duration) -> Condition {
         Condition { duration, ..self }
+    }
+
+    #[must_use]
+    pub(crate) fn with_remedy(self, remedy: &str) -> Condition {
+        let remedy = sanitize(remedy);
+        Condition { remedy, ..self }
     }
 
     /// The condition and its remedy, as a sentence.

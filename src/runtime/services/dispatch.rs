@@ -140,6 +140,9 @@ impl<P: Platform> Services<P> {
                 if let StationCall::GetOnAir(_) = call {
                     self.participant.handle_streaming(now);
                 }
+                if let StationCall::GetPlan(_) | StationCall::GetFrames(_) = call {
+                    self.participant.handle_copier(caller.addr.ip());
+                }
                 self.participant.member.handle_request(call, now);
             }
         }

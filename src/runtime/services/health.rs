@@ -60,6 +60,7 @@ impl<P: Platform> Services<P> {
             library: self.library.handle(),
             timetable,
             has_unchecked_music,
+            media_port: self.session.group.port(),
             revision,
             time: Timestamp::from_microsecond(time_us as i64).unwrap_or_default(),
             now,

@@ -397,3 +397,13 @@ fn two_pipes_take_turns() {
         "{tones:?}"
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn live_sound_is_no_problem_of_copying() {
+    let mut scene = Scene::new(false, DEFAULT_IDLE);
+    scene.play(TONES[0], 40.0);
+    let room = &scene.world[scene.room];
+    assert!(!room.heard.is_empty());
+    assert!(room.events("problem").is_empty(), "{:#?}", room.lines);
+}

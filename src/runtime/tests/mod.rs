@@ -4,6 +4,7 @@ mod amplifier;
 mod announcing;
 mod command_flags;
 mod commands;
+mod copy_problems;
 mod devices;
 mod disk;
 mod events;

@@ -140,6 +140,10 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::NoQuorum => (2, 0),
         // When the majority changes, the old number is listed until the new one is.
         Cause::QuorumTooLow => (2, 5),
+        // A standby connects as soon as it has heard a heartbeat, but a bad link may lose many attempts.
+        Cause::Unreachable => (15, 2),
+        // These have lasted for half a minute already. Their subject changes if the node tries several holders in turn.
+        Cause::CannotConnect | Cause::CopyStalled => (1, 3),
         // These are reported only once they are certain.
         Cause::RadioUnreachable
         | Cause::DiskFull

@@ -73,6 +73,12 @@ pub enum Cause {
     QuorumTooLow,
     /// It has been muted or at 0 % through a bell or an opening time.
     LeftMuted,
+    /// It leads standbys on other computers, and none has ever connected to it.
+    Unreachable,
+    /// Its copies do not grow, because it cannot connect to the node with this name.
+    CannotConnect,
+    /// Its copies do not grow, although it can connect to the node with this name.
+    CopyStalled,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,

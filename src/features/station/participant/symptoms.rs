@@ -1,27 +1,33 @@
-//! What is wrong with this node's sound, and with the station that it leads, in the second that has just passed.
+//! What is wrong with this node's sound and copies, and with the station that it leads, in the second that has just passed.
 
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use super::{Participant, quorum};
+use crate::features::station::member::stall::StallCause;
 use crate::output::device::desktop::Silence;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
 use lanradio_core::station::Node;
 use lanradio_wire::site::{ALL_SONGS, AT_THE_DEVICE, Cause};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, FrameIndex};
+use lanradio_wire::{FRAME, FrameIndex, at_port};
 
 /// A leader that has sent this much less than the time that has passed has been waiting for its music.
 const MAX_SHORTFALL: Duration = Duration::from_millis(200);
 /// A suggested buffer is rounded up to a multiple of this, so that it rarely changes.
 const BUFFER_STEP_MS: u128 = 50;
+/// Copying is a problem once it has stalled for this long. A roam or a takeover interrupts it for a few seconds.
+const MAX_STALL: Duration = Duration::from_secs(30);
 
-/// The counters at the previous check.
+/// The counters at the previous check, and what has happened since the start.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     received: u64,
     /// The leader's next frame and the time, if it had a song to send.
     sent: Option<(FrameIndex, Instant)>,
+    /// A node on another computer has connected to this one.
+    is_reached: bool,
 }
 
 impl Participant {
@@ -34,6 +40,10 @@ impl Participant {
         }
         symptoms.extend(self.check_mixer().map(Symptom::from));
         symptoms.extend(self.check_lag());
+        symptoms.extend(self.check_copying());
+        if self.is_unreachable() {
+            symptoms.push(Cause::Unreachable.into());
+        }
         let is_waiting = self.check_sending();
         match self.sources.music.unreachable_radio(self.now) {
             Some(name) => symptoms.push(Symptom::about(Cause::RadioUnreachable, name)),
@@ -61,6 +71,11 @@ impl Participant {
             }));
         }
         symptoms
+    }
+
+    /// Records that a node at `from` has requested the plan or frames.
+    pub(crate) fn handle_copier(&mut self, from: IpAddr) {
+        self.progress.is_reached |= from != self.member.network.addr.ip();
     }
 
     fn check_sound(&mut self, is_playing: bool) -> Option<Symptom> {
@@ -111,6 +126,34 @@ impl Participant {
             .map(|_| Symptom::about(cause, &buffer))
     }
 
+    fn check_copying(&self) -> Option<Symptom> {
+        let stalled = self.member.stalled_copy(self.now)?;
+        let cause = match stalled.cause {
+            StallCause::NoConnection => Cause::CannotConnect,
+            StallCause::NoProgress => Cause::CopyStalled,
+        };
+        let node = self.member.engine.node();
+        (stalled.duration >= MAX_STALL).then(|| Symptom::about(cause, &name_at(node, stalled.from)))
+    }
+
+    /// Whether this node leads a standby on another computer that needs to connect, although none ever has. A firewall may also keep out
+    /// the beacons in which the standbys report that, and older releases do not report it.
+    fn is_unreachable(&self) -> bool {
+        let node = self.member.engine.node();
+        let roster = node.roster();
+        let has_waiting_standby = || {
+            roster.peers().any(|(id, peer)| {
+                peer.standing.standby
+                    && !peer.standing.eligible
+                    && peer.addr.ip() != self.member.network.addr.ip()
+                    && roster.is_alive(id, self.now)
+            })
+        };
+        // A node that offers no API has warned of that at its start.
+        let is_offered = node.term().is_some() && node.config().http_port != 0;
+        is_offered && !self.progress.is_reached && has_waiting_standby()
+    }
+
     /// Whether this node leads, and has had a song to send since the previous check, but not enough of its frames.
     fn check_sending(&mut self) -> bool {
         let node = self.member.engine.node();
@@ -123,6 +166,13 @@ impl Participant {
                 FRAME.saturating_mul(frames) + MAX_SHORTFALL < now.since(then)
             })
     }
+}
+
+/// The name of the node whose API is at `api`, or its address if it has left the roster.
+fn name_at(node: &Node, api: SocketAddr) -> String {
+    let mut peers = node.roster().peers().map(|(_, peer)| peer);
+    let peer = peers.find(|peer| at_port(peer.addr, peer.standing.http_port) == api);
+    peer.map_or_else(|| api.ip().to_string(), |peer| peer.name.clone())
 }
 
 /// Whether the node leads, and a file or a radio is due. A pipe and live input may fall silent whenever they like.
