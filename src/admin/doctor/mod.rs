@@ -4,8 +4,9 @@
 //! * `rooms`: how each room gets its sound, according to the leader
 //! * `site`: passphrases, and the site's list of problems
 //! * `timetable`: the site's time
-//! * `sounding`: multicast and unicast pings, and the paths by which replies arrive
+//! * `probe`: multicast and unicast pings, and the paths by which replies arrive
 //! * `stream`: loss and bursts of the music
+//! * `others`: whether any other computer answers, and whether one should
 //! * `network`: what those results imply about firewalls, switches and the other computers
 //!
 //! The command does not join the station, plays nothing, and reads no firewall rules. It judges only by the packets that arrive.
@@ -14,6 +15,7 @@ mod computer;
 pub mod devices;
 mod finding;
 mod network;
+mod others;
 mod probe;
 mod rooms;
 mod site;
@@ -74,9 +76,15 @@ pub fn run(
             let probe = probe::run(&mut session, &rooms, duration)?;
             let own = session.system.sockets.local_addr().ip();
             rooms.report(&mut findings);
-            network::judge(&probe, &rooms, &session, &mut findings);
             let client = &mut CommandClient::new(&mut session, console);
             let survey = Survey::take(client, Timeout::Ordinary);
+            network::judge(
+                &probe,
+                &rooms,
+                &survey.report,
+                client.session,
+                &mut findings,
+            );
             site::judge(&survey, &probe, client.session, &mut findings);
             timetable::judge(client, &mut findings);
             listeners = Listeners::at(own, &probe, &survey.report);

@@ -6,16 +6,18 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::finding::Findings;
+use super::others::{self, SWITCH_REMEDY};
 use super::probe::{Node, Probe};
 use super::rooms::Rooms;
 use super::site;
 use super::stream::Stream;
+use crate::features::site::report::Report;
 use crate::network::http_client::{self, FetchError};
 use crate::network::neighbours::is_neighbour;
 use crate::network::session::Session;
 use crate::reporting::monitor::health_details::{clock, of_ms};
 use lanradio_core::station::multicast_health::Link;
-use lanradio_sys::sockets::ports;
+use lanradio_sys::system::firewall;
 use lanradio_sys::system::sockets::has_old_querier;
 use lanradio_wire::at_port;
 
@@ -32,13 +34,18 @@ const MAX_CLOCK_OFFSET: Duration = Duration::from_secs(60);
 const TCP_TIMEOUT: Duration = Duration::from_secs(1);
 const TCP_TRIES: usize = 3;
 
-const SWITCH_REMEDY: &str = "on the access point, turn off client isolation and multicast filters; on a switch with IGMP snooping, turn on the querier";
 const FILTER_REMEDY: &str = "on the access point, turn off multicast filters";
 const DTIM_REMEDY: &str = "on the access point, set the DTIM interval to 1, or turn on multicast-to-unicast conversion; or turn off Wi-Fi power saving on this computer";
 const UNICAST_REMEDY: &str = "unless a player such as VLC needs the multicast, run `lanradio site separate-streams on`, then stop the music and start it again";
 const WEAK_LINK_REMEDY: &str = "on Wi-Fi, move closer to the access point, use 5 GHz, turn off power saving, or use Ethernet; on Ethernet, try another cable";
 
-pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &mut Findings) {
+pub(super) fn judge(
+    probe: &Probe,
+    rooms: &Rooms,
+    report: &Report,
+    session: &Session,
+    findings: &mut Findings,
+) {
     if session.system.sockets.interface().link(session.group.ip()) != Link::There {
         return; // already reported, and every other check would fail because of it
     }
@@ -48,25 +55,12 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
         findings.problem(
             "firewall",
             "this computer does not receive its own multicast packets: its firewall drops them",
-            &firewall_remedy("udp", session),
+            &firewall::advice(session.group.port()),
         );
     }
     let has_strangers = site::strangers(session, findings);
-    if probe.nodes.is_empty() && !has_strangers {
-        let start = format!(
-            "run `lanradio listen` or `lanradio doctor` on another computer. If lanradio is already running there, check that computer's firewall, and name it with --peer HOST; {SWITCH_REMEDY}"
-        );
-        let report = if session.system.sockets.interface().loopback {
-            Findings::note
-        } else {
-            Findings::problem
-        };
-        report(
-            findings,
-            "others",
-            "no other computer answers: either none is running lanradio, or the network drops multicast and broadcast",
-            &session.other_stations().unwrap_or(start),
-        );
+    if !has_strangers {
+        others::judge(probe, report, session, findings);
     }
     if rooms.are_all_on_unicast() && !is_unicast_only(session) {
         let text = "all rooms get their sound by unicast, but the station also sends it by multicast, which takes airtime on Wi-Fi";
@@ -79,6 +73,8 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
         .stream
         .as_ref()
         .map_or(USUAL_BUFFER, |stream| stream.buffer);
+    let mut problems = report.problems.iter();
+    let is_firewalled = problems.any(|problem| site::blames_own_firewall(problem, probe));
     for (at, node) in probe
         .nodes
         .iter()
@@ -91,6 +87,7 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
             delivery: rooms.delivery_at(*at),
             is_responder: session.responders().contains(at),
             has_querier,
+            is_firewalled,
             session,
         };
         if node.has_left(probe.ended) {
@@ -102,11 +99,14 @@ pub(super) fn judge(probe: &Probe, rooms: &Rooms, session: &Session, findings: &
             continue;
         }
         let is_first_release = other.check_tcp(findings);
-        if !is_first_release {
+        if is_first_release {
+            continue;
+        }
+        if others::is_another(at.ip(), session) {
             other.check_paths(findings);
             other.check_quality(buffer, findings);
-            other.check_version_and_clock(findings);
         }
+        other.check_version_and_clock(findings);
     }
 }
 
@@ -161,7 +161,7 @@ fn music(stream: &Stream, session: &Session, findings: &mut Findings) {
                 "the sender's heartbeats arrive, but no music does: a firewall drops UDP port {}{instead}",
                 session.group.port()
             );
-            findings.problem("firewall", text, &firewall_remedy("udp", session));
+            findings.problem("firewall", text, &firewall::advice(session.group.port()));
         }
         loss if loss > MAX_LOSS_PERCENT => findings.problem(
             "loss",
@@ -194,6 +194,8 @@ struct Other<'a> {
     /// It answers queries, so it can subscribe to a station that starts later.
     is_responder: bool,
     has_querier: bool,
+    /// The site knows that this computer's firewall keeps connections out.
+    is_firewalled: bool,
     session: &'a Session,
 }
 
@@ -224,7 +226,7 @@ impl Other<'_> {
                 findings.problem(
                     "firewall",
                     text,
-                    &format!("on that computer, {}", firewall_remedy("tcp", self.session)),
+                    &firewall::advice_for_another(self.session.group.port()),
                 );
             }
         }
@@ -235,24 +237,28 @@ impl Other<'_> {
         let who = &self.who;
         let inbound = self.node.inbound;
         let outbound = self.node.outbound;
-        let firewall = firewall_remedy("udp", self.session);
+        let here = firewall::advice(self.session.group.port());
+        let there = firewall::advice_for_another(self.session.group.port());
         if self.node.pong.is_none() {
             let text = format!(
                 "packets from {who} arrive here, but it receives nothing from this computer, by multicast or unicast"
             );
-            return findings.problem("firewall", text, &format!("on that computer, {firewall}"));
+            return findings.problem("firewall", text, &there);
         }
+        let inwards = ("from", &here, self.is_firewalled);
+        let outwards = ("to", &there, false);
         let paths = [
-            (inbound.multicast, "multicast", "from", "on this computer"),
-            (outbound.multicast, "multicast", "to", "on that computer"),
-            (inbound.unicast, "unicast", "from", "on this computer"),
-            (outbound.unicast, "unicast", "to", "on that computer"),
+            (inbound.multicast, "multicast", inwards),
+            (outbound.multicast, "multicast", outwards),
+            (inbound.unicast, "unicast", inwards),
+            (outbound.unicast, "unicast", outwards),
         ];
-        for (_, transport, direction, end) in paths.iter().filter(|(works, ..)| !works) {
+        for (_, transport, (direction, firewall, is_blocked)) in
+            paths.iter().filter(|(works, ..)| !works)
+        {
             let text = format!("{transport} {direction} {who} does not arrive");
-            let firewall = format!("{end}, {firewall}");
             if inbound.unicast && outbound.unicast {
-                self.missing_multicast(&text, &firewall, findings);
+                self.missing_multicast(&text, firewall, *is_blocked, findings);
             } else {
                 findings.problem(
                     transport,
@@ -261,7 +267,7 @@ impl Other<'_> {
                 );
             }
         }
-        if paths.iter().all(|(works, ..)| *works) {
+        if paths.iter().all(|(works, ..)| *works) && !self.is_firewalled {
             findings.ok(
                 "others",
                 format!("{who} is reachable in both directions, by multicast and unicast"),
@@ -269,8 +275,15 @@ impl Other<'_> {
         }
     }
 
-    /// Reports that multicast fails in one direction, although unicast works in both.
-    fn missing_multicast(&self, text: &str, firewall: &str, findings: &mut Findings) {
+    /// Reports that multicast fails in one direction, although unicast works in both. `is_blocked` is true if the firewall at the
+    /// receiving end is known to be closed.
+    fn missing_multicast(
+        &self,
+        text: &str,
+        firewall: &str,
+        is_blocked: bool,
+        findings: &mut Findings,
+    ) {
         let session = self.session;
         let text = if offers_unicast(session) || self.is_responder {
             format!("{text}, but unicast does, and makes up for it")
@@ -297,6 +310,7 @@ impl Other<'_> {
                 text,
                 &format!("nothing needs to change: {why}"),
             ),
+            None if is_blocked => findings.problem("multicast", text, firewall),
             None => {
                 let network = if self.has_querier {
                     FILTER_REMEDY
@@ -398,14 +412,4 @@ impl Other<'_> {
 
 fn loss_percent(sent: usize, arrived: usize) -> f64 {
     sent.saturating_sub(arrived) as f64 * 100.0 / sent.max(1) as f64
-}
-
-/// The commands that open the station's ports in each common firewall.
-fn firewall_remedy(protocol: &str, session: &Session) -> String {
-    let first = session.group.port();
-    let last = ports::last(session.group.port());
-    format!(
-        "open the firewall: sudo ufw allow {first}:{last}/{protocol}; or sudo firewall-cmd --permanent --add-port={first}-{last}/{protocol}, then \
-         reload firewalld; or in nftables: {protocol} dport {first}-{last} accept; or on Windows: allow lanradio on private networks, and mark this network as private"
-    )
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use super::rooms::Rooms;
 use super::stream::Stream;
 use crate::base::error::AppError;
+use crate::network::neighbours::is_own;
 use crate::network::session::Session;
 use lanradio_core::engine::Datagram;
 use lanradio_core::station::roster::MAX_NODES;
@@ -22,6 +23,7 @@ use lanradio_wire::control::{Message, State};
 use lanradio_wire::directory::Notice;
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::presence::{Ping, Pong};
+use lanradio_wire::site::{Body, Presence};
 use lanradio_wire::time::Instant;
 
 /// The shortest interval between two rounds of pings.
@@ -43,6 +45,8 @@ const MAX_KEPT: usize = 1 << 17;
 #[derive(Debug, Default)]
 pub(super) struct Probe {
     pub(super) nodes: BTreeMap<SocketAddr, Node>,
+    /// The nodes of the site that have sent a beacon, on any station.
+    pub(super) site: BTreeMap<SocketAddr, Presence>,
     /// The first station that was heard by multicast.
     pub(super) stream: Option<Stream>,
     /// Whether a querier was heard; `None` if this process cannot listen for one.
@@ -142,6 +146,12 @@ impl Probe {
         there.any(|(_, node)| node.pong.as_ref().is_some_and(|(pong, _)| pong.listens))
     }
 
+    /// The nodes of the site that run on this computer.
+    pub(super) fn own_nodes(&self) -> impl Iterator<Item = &Presence> {
+        let own = self.site.iter().filter(|(at, _)| is_own(at.ip()));
+        own.map(|(_, node)| node)
+    }
+
     fn add_candidate(&mut self, at: SocketAddr) {
         if !self.nodes.contains_key(&at) && self.candidates.len() < MAX_NODES {
             self.candidates.entry(at).or_default();
@@ -195,6 +205,13 @@ impl Probe {
             for (from, ping) in pings {
                 session.answer_ping(from, ping, 0, false);
                 self.add_candidate(from);
+            }
+            while let Some(message) = session.site.poll() {
+                if let Body::Beacon(beacon) = message.body
+                    && self.site.len() < MAX_NODES
+                {
+                    self.site.insert(message.from, beacon.presence);
+                }
             }
         }
     }

@@ -8,6 +8,7 @@ use crate::features::site::commands::survey::{List, Survey};
 use crate::features::site::report::Report;
 use crate::network::session::Session;
 use crate::reporting::monitor::problem::{Code, Problem};
+use lanradio_sys::system::firewall;
 use lanradio_wire::directory::is_same_name;
 
 /// Reports the nodes whose passphrase differs from this computer's. Returns whether any of them belongs to this station.
@@ -46,10 +47,17 @@ pub(super) fn judge(survey: &Survey, probe: &Probe, session: &Session, findings:
             "if strangers use this network, run lanradio key here, and lanradio key enter on the other computers",
         ),
     }
-    judge_list(survey, probe, findings);
+    judge_list(survey, probe, session.group.port(), findings);
 }
 
-fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
+/// Whether the problem is that others cannot connect to this computer. The probe cannot see that, since it connects only outwards.
+pub(super) fn blames_own_firewall(problem: &Problem, probe: &Probe) -> bool {
+    let mut own = probe.own_nodes();
+    problem.code == Code::NoConnection
+        && own.any(|node| problem.computer.as_ref() == Some(&node.name))
+}
+
+fn judge_list(survey: &Survey, probe: &Probe, media_port: u16, findings: &mut Findings) {
     match &survey.list {
         // The network checks have already reported that no other computer answers.
         List::Received | List::NoNode => {}
@@ -68,10 +76,13 @@ fn judge_list(survey: &Survey, probe: &Probe, findings: &mut Findings) {
         let Problem { text, remedy, .. } = problem;
         let check = match problem.code {
             Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing | Code::StateInMemory => "disk",
+            Code::NoConnection => "firewall",
             code if code.is_of_timetable() => "timetable",
             _ => "site",
         };
-        if is_tolerated(problem, &survey.report, probe) {
+        if blames_own_firewall(problem, probe) {
+            findings.problem(check, text, &firewall::advice(media_port));
+        } else if is_tolerated(problem, &survey.report, probe) {
             findings.doubt(check, text, remedy);
         } else {
             findings.problem(check, text, remedy);
@@ -123,7 +134,7 @@ mod tests {
         let studio = probe.nodes.entry("192.0.2.7:5004".parse().unwrap());
         studio.or_default().name = "studio".into();
         let mut findings = Findings::default();
-        judge_list(&Survey { report, list }, &probe, &mut findings);
+        judge_list(&Survey { report, list }, &probe, 5_004, &mut findings);
         (
             findings.problems(),
             findings.to_text().contains("all is well"),

@@ -176,6 +176,78 @@ fn each_firewall_fault_is_diagnosed_from_what_arrives() {
 }
 
 #[test]
+fn node_on_this_computer_is_no_other_computer() {
+    let lan = Lan::new(2);
+    let _room = listener(&lan, HERE, "kitchen", "");
+    let alone = examine(&lan).fails(&["others"]);
+    assert!(!alone.0.to_string().contains("reachable"), "{:#}", alone.0);
+    let _bar = listener(&lan, 0, "bar", "--station Bar");
+    examine(&lan).fails(&[]).says("note", "on other stations");
+}
+
+#[test]
+fn whole_site_on_one_computer_is_a_note_unless_it_knows_another() {
+    let lan = Lan::new(2);
+    let is_whole = || examine(&lan).fails(&[]).says("note", "needs none");
+    let studio = sender(&lan, HERE, "studio", "");
+    examine(&lan).fails(&["others"]);
+    let desk = listener(&lan, HERE, "desk", "");
+    lan.run(HERE, "pause").exits(0);
+    is_whole();
+    examine_under(&lan, &["LANRADIO_PEER=10.77.0.1"]).fails(&["others"]);
+    studio.kill();
+    desk.kill();
+
+    let folder = lan.path("music");
+    fs::create_dir(&folder).unwrap();
+    fs::copy(lan.path("studio.wav"), format!("{folder}/song.wav")).unwrap();
+    let cafe = listener(&lan, HERE, "cafe", &format!("--library {folder}"));
+    wait_until("the library", || {
+        json(lan.run(HERE, "rooms --json"))["library"]["songs"] == 1
+    });
+    is_whole();
+    cafe.kill();
+
+    let _hall = listener(&lan, HERE, "hall", "--clock trusted");
+    lan.run(HERE, "schedule add 08:00 --announce bell").exits(0);
+    is_whole();
+    let gym = listener(&lan, 0, "gym", "--resident");
+    let gym_is_online = || {
+        let site = json(lan.run(HERE, "rooms --json"));
+        let gym = &site["rooms"][0];
+        (gym["name"] == "gym").then(|| gym["online"] == true)
+    };
+    wait_until("the gym", || gym_is_online() == Some(true));
+    // An edit gives both nodes the same document, in which the gym is recorded.
+    lan.run(0, "site name School").exits(0);
+    gym.signal(Signal::SIGTERM);
+    wait_until("the gym to be offline", || gym_is_online() == Some(false));
+    examine(&lan).fails(&["others"]);
+}
+
+#[test]
+fn sender_whose_firewall_admits_no_connections_says_so_and_so_does_its_doctor() {
+    let lan = Lan::new(2);
+    drop_at(&lan, HERE, "iifname lan0 tcp flags & (syn | ack) == syn");
+    let room = listener(&lan, 0, "kitchen", "");
+    let office = sender(&lan, HERE, "office", "--buffer 5s");
+    office.wait_stderr("cannot connect to office");
+    office.wait_stderr("sudo ufw allow 5004:5035,7777/tcp");
+    // Only real sockets show that the room tells a dropped connection from a slow one.
+    wait_until("the room's own report", || {
+        let site = json(lan.run(0, "rooms --json"));
+        site["problems"]
+            .to_string()
+            .contains("kitchen cannot connect to office")
+    });
+    let found = examine(&lan)
+        .fails(&["firewall"])
+        .says("problem", "open this computer's firewall");
+    assert!(!found.0.to_string().contains("reachable"), "{:#}", found.0);
+    assert!(!room.stderr().contains("ufw"));
+}
+
+#[test]
 fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
     let lan = Lan::new(3);
     lan.hosts.iter().for_each(|host| filter(host, MULTICAST));
