@@ -235,10 +235,7 @@ fn sender_whose_firewall_admits_no_connections_says_so_and_so_does_its_doctor() 
     office.wait_stderr("sudo ufw allow 5004:5035,7777/tcp");
     // Only real sockets show that the room tells a dropped connection from a slow one.
     wait_until("the room's own report", || {
-        let site = json(lan.run(0, "rooms --json"));
-        site["problems"]
-            .to_string()
-            .contains("kitchen cannot connect to office")
+        text(lan.run(HERE, "rooms --json")).contains("kitchen cannot connect to office")
     });
     let found = examine(&lan)
         .fails(&["firewall"])
