@@ -100,6 +100,11 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{name} plays after the other rooms, because it has a --buffer of its own"),
             &format!("remove that setting; if the room needs it, use --buffer {subject} where the music is sent instead"),
         ),
+        Cause::ClockUncertain => of_room(
+            Code::OutOfStep,
+            format!("{name} may be out of step, because its network is too busy or slow to keep its clock right"),
+            "stop large downloads, and use a cable or move it closer to the Wi-Fi",
+        ),
         Cause::Dropouts if subject == AT_THE_DEVICE => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound, although all of the music reaches it"),

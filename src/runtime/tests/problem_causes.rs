@@ -3,8 +3,8 @@
 use jiff::tz::TimeZone;
 
 use super::storage::Card;
-use super::world::WallClock;
-use super::{Flags, Id, World, flags, resident};
+use super::world::{Direction, Link, WallClock};
+use super::{Flags, Id, World, flags, looped, resident};
 use crate::features::site::request::{GetSite, MoveTemporarily};
 use crate::features::timetable::request::{EditTimetable, SetTime};
 use crate::reporting::monitor::problem::Code;
@@ -158,4 +158,38 @@ fn bell_that_rang_before_a_small_correction_is_listed_on_every_node_until_its_ti
     }
     world.run(45.0);
     assert_eq!(codes(&mut world, office), []);
+}
+
+/// Delays all packets to a room, which it cannot tell from a clock that is off by half as much.
+fn delay(world: &mut World, room: Id, delay_ms: u64) {
+    let link = Link {
+        delay_ms,
+        ..Link::new(100_000, 100)
+    };
+    world.limit(room, Direction::Down, link);
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_that_cannot_know_its_time_to_10_ms_says_so() {
+    let mut world = World::with(&["a"]);
+    let [attic, porch] = ["attic", "porch"].map(|name| world.listen(name, &flags()));
+    delay(&mut world, attic, 60);
+    delay(&mut world, porch, 6);
+    world.send("laptop", &["a"], &looped());
+    world.run(15.0);
+    world.assert_listed(&[]);
+    world.run(15.0);
+    let text = "attic may be out of step, because its network is too busy or slow to keep its clock right.";
+    world.assert_listed(&[(Code::OutOfStep, text)]);
+    let has_warned = |room: Id| world[room].warnings().concat().contains("out of step");
+    assert_eq!([attic, porch].map(has_warned), [true, false]);
+
+    // The room stays listed while it slews its clock back.
+    delay(&mut world, attic, 0);
+    world.until("the end of the problem", |world| {
+        codes(world, attic).is_empty()
+    });
+    world.run(2.0);
+    world.assert_listed(&[]);
 }

@@ -144,6 +144,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::Unreachable => (15, 2),
         // These have lasted for half a minute already. Their subject changes if the node tries several holders in turn.
         Cause::CannotConnect | Cause::CopyStalled => (1, 3),
+        // An estimate is also uncertain while it is new, and during a spike of delay.
+        Cause::ClockUncertain => (20, 10),
         // These are reported only once they are certain.
         Cause::RadioUnreachable
         | Cause::DiskFull

@@ -79,6 +79,8 @@ pub enum Cause {
     CannotConnect,
     /// Its copies do not grow, although it can connect to the node with this name.
     CopyStalled,
+    /// It plays, but does not know the station clock well enough to be in step.
+    ClockUncertain,
     /// A cause that only a later release knows. It is never sent.
     #[serde(other)]
     Unknown,

@@ -17,6 +17,8 @@ use lanradio_wire::{FRAME, FrameIndex, at_port};
 const MAX_SHORTFALL: Duration = Duration::from_millis(200);
 /// A suggested buffer is rounded up to a multiple of this, so that it rarely changes.
 const BUFFER_STEP_MS: u128 = 50;
+/// Neighbouring rooms that are further apart than this begin to sound like an echo.
+const MAX_CLOCK_UNCERTAINTY: Duration = Duration::from_millis(10);
 /// Copying is a problem once it has stalled for this long. A roam or a takeover interrupts it for a few seconds.
 const MAX_STALL: Duration = Duration::from_secs(30);
 
@@ -40,6 +42,9 @@ impl Participant {
         }
         symptoms.extend(self.check_mixer().map(Symptom::from));
         symptoms.extend(self.check_lag());
+        if is_playing && self.is_clock_uncertain() {
+            symptoms.push(Cause::ClockUncertain.into());
+        }
         symptoms.extend(self.check_copying());
         if self.is_unreachable() {
             symptoms.push(Cause::Unreachable.into());
@@ -124,6 +129,15 @@ impl Participant {
         self.speaker?
             .in_step
             .map(|_| Symptom::about(cause, &buffer))
+    }
+
+    /// Whether this is a room that cannot tell if it is in step.
+    fn is_clock_uncertain(&self) -> bool {
+        let engine = &self.member.engine;
+        let uncertainty = engine.node().clock_uncertainty();
+        self.speaker.is_some()
+            && engine.plays()
+            && uncertainty.is_some_and(|uncertainty| uncertainty > MAX_CLOCK_UNCERTAINTY)
     }
 
     fn check_copying(&self) -> Option<Symptom> {
