@@ -147,7 +147,7 @@ fn takeovers_that_keep_no_grid_move_the_timeline() {
 #[test]
 #[ignore = "slow"]
 fn covers_beside_the_winner_repeat_frames() {
-    catches(Flaw::CoversBesideWinner, "L8", delays::short_delays, 0);
+    catches(Flaw::CoversBesideWinner, "L8", delays::short_delays, 869);
 }
 
 #[test]

@@ -343,7 +343,8 @@ impl Ballot {
     fn ends_at(&self, quorum: u16, answer_timeout: Duration) -> Instant {
         let length = if self.agreed() < usize::from(quorum) && !self.is_refused {
             LONG_ROUND
-        } else if self.is_unanswered() {
+        } else if self.is_unanswered() || self.round != Round::PreVote && quorum <= 1 {
+            // One more vote wins, however many refusals arrive before it.
             answer_timeout.max(ROUND)
         } else {
             ROUND
