@@ -50,6 +50,8 @@ pub(super) struct Follower {
     pub(super) http: Option<SocketAddr>,
     /// The leader's last sign of life.
     pub(super) heard_at: Instant,
+    /// The end and the length of the last short pause between two signs of life.
+    last_pause: Option<(Instant, Duration)>,
     /// The highest index that the leader itself has sent, as far as is known.
     highest: Option<FrameIndex>,
     /// The leader's newest packet and the plan that it named.
@@ -97,6 +99,7 @@ impl Follower {
             addr: None,
             http: None,
             heard_at: now,
+            last_pause: None,
             highest: None,
             newest: None,
             base: None,

@@ -283,6 +283,7 @@ impl Follower {
     /// Records that the leader is alive, which ends covering and any candidacy.
     fn sign_of_life(&mut self, node: &mut Common, arrived: Instant) {
         self.stop_covering(node);
+        self.record_pause(arrived);
         self.heard_at = self.heard_at.max(arrived);
         self.election = Election::default();
         node.session.sync.set_candidate(None);

@@ -12,16 +12,20 @@ use super::{CLAIM_AFTER_IDLE, Follower, Rival};
 use crate::station::flaws::Flaw;
 use crate::station::node::flow::{Flow, Transition};
 use crate::station::node::{Common, Event, GUARD};
-use lanradio_wire::Term;
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::election::{GRACE, SILENT_AFTER, Stale};
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::time::{Instant, is_plausible};
+use lanradio_wire::{FRAME, Term};
 
 /// A leader that has been silent for this long is abandoned if another one is on air.
 const ABANDON_AFTER: Duration = Duration::from_secs(5);
 /// The shorter limit for a leader that has sent only the heartbeat with which this node joined. Three more should have come by then.
 const ABANDON_UNCONFIRMED_AFTER: Duration = Duration::from_millis(350);
+/// The longest pause between signs of life that can count as usual. It allows for DTIM 1; with longer pauses, a node turns to unicast.
+const MAX_USUAL_PAUSE: Duration = Duration::from_millis(130);
+/// A pause counts as usual for this long.
+const USUAL_FOR: Duration = Duration::from_secs(1);
 /// The shortest interval between two `Stale` messages.
 const STALE_EVERY: Duration = Duration::from_millis(100);
 
@@ -53,7 +57,7 @@ impl Follower {
             std::cmp::Ordering::Less | std::cmp::Ordering::Equal => return Relation::Followed,
             std::cmp::Ordering::Greater => {}
         }
-        let silent = arrived.since(self.heard_at) > SILENT_AFTER;
+        let silent = arrived.since(self.heard_at) > self.silent_after(arrived);
         let idle = self.is_idle && arrived.since(self.heard_at) <= CLAIM_AFTER_IDLE;
         // The loser of a contest may still be heard after the winner has raised its term.
         let is_superseded = self
@@ -80,6 +84,20 @@ impl Follower {
         } else {
             Relation::Rival
         }
+    }
+
+    /// Records the pause that a sign of life has ended.
+    pub(super) fn record_pause(&mut self, arrived: Instant) {
+        let pause = arrived.since(self.heard_at);
+        if (SILENT_AFTER..=MAX_USUAL_PAUSE).contains(&pause) {
+            self.last_pause = Some((arrived, pause));
+        }
+    }
+
+    /// The time after which the leader counts as silent. It is longer while its packets arrive in bursts, as from an access point.
+    fn silent_after(&self, now: Instant) -> Duration {
+        let usual = self.last_pause.filter(|(at, _)| now.since(*at) < USUAL_FOR);
+        usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
     }
 
     /// Starts to follow a higher term.
