@@ -44,7 +44,7 @@ fn joined_sender_closes_its_pipe_at_the_first_signal_and_stays_until_the_stream_
     let safe = named(&joiner.events(), "safe");
     assert!(safe[0]["nodes"].as_u64().is_some_and(|nodes| nodes >= 1));
     joiner.says(&[
-        "to leave now, press Ctrl-C",
+        "to exit now, press Ctrl-C",
         "stream: copied to ",
         "keeps playing",
     ]);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::world::{Id, World};
+use super::world::{Direction, Id, Link, World};
 use super::{Flags, flags, looped, no_standby};
 use crate::features::station::participant::{Place, Role};
 use lanradio_wire::command::Change;
@@ -90,7 +90,7 @@ fn leaving_sender_encodes_two_hours_once_and_hands_all_of_them_over() {
         assert_plays_on(&mut world, room);
         assert_eq!(world[room].copied(), SONGS);
         assert_eq!(world[sender].warnings(), [""; 0]);
-        assert!(world[sender].says("to leave now, press Ctrl-C"));
+        assert!(world[sender].says("to exit now, press Ctrl-C"));
     }
 }
 
@@ -216,4 +216,56 @@ fn sender_without_a_standby_leaves_at_once() {
     wait_exit(&mut world, sender, 1);
     assert!(!world[sender].says("Ctrl-C"));
     assert_eq!(world.wait_event(room, "off_air")["reason"], "left");
+}
+
+#[test]
+#[ignore = "slow"]
+fn add_stays_to_play_the_songs_that_its_cache_cannot_hold() {
+    let (mut world, names) = folder();
+    let room = world.listen("study", &with_cache(512, flags()));
+    let small = with_cache(20, flags());
+    let sources = world.music(&names, true, &small);
+    let adder = world.start("adder", &small, Role::Add(Place::End), sources);
+    world.run(30.0);
+    assert!(
+        world[adder].says("stays to play it"),
+        "{:?}",
+        world[adder].lines
+    );
+    for _ in 0..8 {
+        world.change(room, Change::Next(None));
+        world.run(4.0);
+    }
+    assert!(world[adder].is_running());
+    assert_eq!(world[room].songs().last(), Some(&"s18"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn sender_waits_for_a_slow_copy_that_will_soon_be_complete() {
+    let mut world = World::new();
+    world.disk.set_packet_bytes(1_000);
+    world.disk.put("mix", 400);
+    let room = world.listen("study", &flags());
+    let sender = world.send("kitchen", &["mix"], &flags());
+    world.limit(sender, Direction::Up, Link::new(4_000, 100));
+    world.until("most of a copy", |world| {
+        frames_held(world, room) > 320 * 50
+    });
+    // What the music leaves of this link carries less than the bitrate.
+    world.limit(sender, Direction::Up, Link::new(900, 400));
+    world[sender].is_stopping = true;
+    let lines = wait_exit(&mut world, sender, 150);
+    assert!(lines.len() > 60, "{lines:?}");
+    assert!(
+        number_after("would keep ", &lines[30]) >= Some(4),
+        "{}",
+        lines[30]
+    );
+    assert!(
+        !world[sender].says("leaving with"),
+        "{:?}",
+        world[sender].lines
+    );
+    assert_eq!(frames_held(&mut world, room), 400 * 50);
 }

@@ -24,6 +24,14 @@ impl MusicSource {
     pub(super) fn take_encoded(&mut self, member: &mut Member, now: Instant) {
         let background = self.pace.frames(now).min(FULL_SPEED);
         let has_room = member.has_room();
+        if !has_room && self.is_urgent && !self.is_leaving {
+            // `add` cannot hand everything over at once, so it supplies its songs as their turn comes, like any sender.
+            self.is_urgent = false;
+            member.note(format!(
+                "the music does not fit into the cache of {} MiB, so this command stays to play it",
+                member.frames.budget_bytes() >> 20
+            ));
+        }
         // The node is leaving, and must not wait for songs that it cannot hold.
         let is_cut_short = !has_room && self.is_urgent && !self.is_scanning();
         if is_cut_short && member.engine.node().has_to_encode() {

@@ -150,9 +150,7 @@ impl MusicSource {
         if self.is_idle(member) {
             return Ok(());
         }
-        if self.is_urgent {
-            member.engine.keep_upcoming();
-        }
+        member.engine.keep_upcoming(self.is_urgent);
         self.skipped += self.missing.probe(member, &*self.workers, now)?;
         self.queue_files(member)?;
         self.follow_folders(member);

@@ -10,8 +10,10 @@ use lanradio_core::station::node::CopyProgress;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
-/// Copying has stalled if it gains nothing on playback in this time. That outlasts a roam, and several responses on a slow link.
+/// Progress is judged over periods of this length. That outlasts a roam, and several responses on a slow link.
 const STALLED_AFTER: Duration = Duration::from_secs(60);
+/// Copying that is no faster than playback is still awaited if it will end within this many periods.
+const MAX_SLOW_PERIODS: u64 = 15;
 /// The speed is unknown before this time.
 const ESTIMATE_AFTER: Duration = Duration::from_secs(3);
 /// It is unknown again once nothing new has been served for this long.
@@ -27,6 +29,15 @@ pub(super) struct CopyWait {
     latest: Mark,
     /// The progress in words.
     line: String,
+}
+
+/// Why a wait is not worth continuing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stall {
+    /// Nothing has been copied for a whole period.
+    Stopped,
+    /// Copying is no faster than playback, and far from its end.
+    TooSlow,
 }
 
 /// The state of copying and of playback at one moment.
@@ -48,10 +59,15 @@ impl CopyWait {
         }
     }
 
-    /// Renews the line, and returns true if copying has stalled. Call it once a second.
+    /// Renews the line, and returns whether copying has stalled. Call it once a second.
     ///
-    /// A room whose cache is full copies only as much as it plays, so that does not count as progress.
-    pub(super) fn handle_tick(&mut self, member: &Member, bitrate_kbps: u32, now: Instant) -> bool {
+    /// A room whose cache is full copies as much as it plays, so waiting for it would last as long as the music.
+    pub(super) fn handle_tick(
+        &mut self,
+        member: &Member,
+        bitrate_kbps: u32,
+        now: Instant,
+    ) -> Option<Stall> {
         let progress = member.engine.node().copy_progress();
         let mark = Mark::of(member, progress, now);
         if mark.served_frames > self.latest.served_frames {
@@ -64,10 +80,18 @@ impl CopyWait {
             .min(cache_frames.saturating_sub(progress.kept_frames));
         self.line = in_words(progress, self.time_for(to_copy, mark));
         if now.since(self.period.at) < STALLED_AFTER {
-            return false;
+            return None;
         }
         let before = std::mem::replace(&mut self.period, mark);
-        mark.served_frames - before.served_frames <= mark.position.since(before.position)
+        let served = mark.served_frames - before.served_frames;
+        let is_slow = served <= mark.position.since(before.position);
+        match served {
+            0 => Some(Stall::Stopped),
+            _ if is_slow && progress.missing_frames > served * MAX_SLOW_PERIODS => {
+                Some(Stall::TooSlow)
+            }
+            _ => None,
+        }
     }
 
     /// The progress in words, which fit into 79 columns.

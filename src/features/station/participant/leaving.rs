@@ -1,6 +1,6 @@
 //! How a node leaves its station: on request, after its own music, or because the station is locked.
 
-use super::copy_wait::CopyWait;
+use super::copy_wait::{CopyWait, Stall};
 use super::{Participant, Phase, Role, SECOND};
 use crate::base::debug::{Flaw, has_flaw};
 use crate::base::error::AppError;
@@ -16,7 +16,7 @@ impl Participant {
         }
         let leads = node.term().is_some();
         self.member
-            .note("leaving once the music is copied; to leave now, press Ctrl-C");
+            .note("will exit once the music is copied; to exit now, press Ctrl-C");
         if leads {
             self.member
                 .note("to end the music in all rooms of the station, run lanradio stop");
@@ -41,7 +41,10 @@ impl Participant {
     pub(super) fn watch_copying(&mut self) {
         let node = self.member.engine.node();
         let is_leaving = node.is_leaving();
-        let is_adding = matches!(self.role, Role::Add(_)) && !node.roster().is_empty();
+        let is_adding = matches!(self.role, Role::Add(_))
+            && node.roster().peers().any(|(id, peer)| {
+                peer.standing.standby || node.leader().is_some_and(|(leader, _)| leader == id)
+            });
         if self.is_done() || !is_leaving && !is_adding {
             self.copy_wait = None;
             return;
@@ -51,7 +54,9 @@ impl Participant {
             .copy_wait
             .get_or_insert_with(|| CopyWait::start(member, self.now));
         let bitrate_kbps = self.sources.music.encoding.config.bitrate_kbps;
-        if wait.handle_tick(member, bitrate_kbps, self.now) && is_leaving {
+        if let Some(stall) = wait.handle_tick(member, bitrate_kbps, self.now)
+            && is_leaving
+        {
             let progress = member.engine.node().copy_progress();
             let (copied, songs) = (progress.copied, progress.songs);
             let loss = if copied < songs {
@@ -59,10 +64,15 @@ impl Participant {
             } else {
                 String::new()
             };
-            member.warn(format!(
-                "leaving{loss}, because copying has stalled: the other computers' caches are full (raise --cache there), or they \
-                 cannot reach this one (run lanradio doctor)"
-            ));
+            let cause = match stall {
+                Stall::Stopped => {
+                    "nothing has been copied for a minute; lanradio status shows whether the other computers can reach this one, and a larger --cache there holds more music"
+                }
+                Stall::TooSlow => {
+                    "copying is no faster than playback: the network is too slow, or the other computers' caches are full (raise --cache there)"
+                }
+            };
+            member.warn(format!("leaving{loss}, because {cause}"));
             member.engine.stop_waiting();
         }
     }

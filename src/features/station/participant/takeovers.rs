@@ -19,7 +19,7 @@ use lanradio_wire::{FRAME, FrameIndex, NodeId, StationId};
 const SETTLED_AFTER: Duration = Duration::from_secs(2);
 /// The same for a node that continues alone, which every delay spike at a room causes.
 const ALONE_AFTER: Duration = Duration::from_secs(3);
-/// A sender that was heard this recently has not dropped out before the previous sample.
+/// Samples are taken only if the sender was heard this recently, so that they predate a dropout.
 const HEARD_WITHIN: Duration = Duration::from_millis(500);
 /// Playback may fall behind by this much without a silence, as the clock and the buffer adapt.
 const MAX_SLIP: Duration = Duration::from_millis(100);
@@ -128,7 +128,7 @@ impl Takeovers {
         }
     }
 
-    /// Records that `new` sends instead of `old`, and what the roster knows of `old` until it forgets that node.
+    /// Records that `new` sends instead of `old`. Also saves whether `old` fell silent, because the roster soon forgets that.
     fn follow_change(&mut self, node: &Node, (old, new): (NodeId, NodeId), now: Instant) -> Change {
         self.change.take_if(|change| change.to != new);
         let change = self.change.get_or_insert(Change {

@@ -68,8 +68,8 @@ impl Engine {
     }
 
     /// Keeps all of this node's upcoming songs in memory, because it is waiting for others to copy them.
-    pub fn keep_upcoming(&mut self) {
-        self.node.keep_upcoming();
+    pub fn keep_upcoming(&mut self, keeps: bool) {
+        self.node.keep_upcoming(keeps);
     }
 
     /// Records that another node was sent the frames of an encoding up to `end`.

@@ -17,7 +17,7 @@ pub struct CopyProgress {
     pub songs: usize,
     /// How many of them another node has copied.
     pub copied: usize,
-    /// The frames of the copied songs that are still to be played.
+    /// The copied frames that are still to be played.
     pub kept_frames: u64,
     /// The frames that are still to be served. A song of unknown length counts as empty.
     pub missing_frames: u64,
@@ -43,7 +43,7 @@ impl Node {
         let end_of = |song: &Entry| served.ends.get(&song.encoding).copied().unwrap_or(0);
         let is_held = |song: &Entry| self.common.session.holdings.holders(song) > 0;
         let songs = self.songs_to_copy();
-        // Nodes copy in the order of play, so they hold the songs before the last one that they have begun.
+        // Nodes copy in the order of play, so once a song has been requested, all earlier ones have been copied.
         let begun = songs
             .iter()
             .take_while(|song| is_held(song) || end_of(song) > 0)
@@ -63,6 +63,10 @@ impl Node {
                 progress.copied += 1;
                 progress.kept_frames += length.saturating_sub(played);
             } else {
+                // A takeover continues as far as the first unfinished copy reaches.
+                if place == progress.copied {
+                    progress.kept_frames += end_of(song).saturating_sub(played);
+                }
                 progress.missing_frames += length.saturating_sub(played.max(end_of(song)));
             }
         }

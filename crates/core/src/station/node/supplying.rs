@@ -137,8 +137,8 @@ impl Node {
     }
 
     /// Keeps all of this node's upcoming songs in memory; see [`Supplier::keep_upcoming`].
-    pub(crate) fn keep_upcoming(&mut self) {
-        self.common.supplier.keep_upcoming();
+    pub(crate) fn keep_upcoming(&mut self, keeps: bool) {
+        self.common.supplier.keep_upcoming(keeps);
     }
 
     /// Whether this node has left songs unencoded for lack of room.

@@ -139,9 +139,9 @@ impl Supplier {
         self.encodings.iter()
     }
 
-    /// Makes all upcoming songs indispensable from now on. Other nodes drop their copies of a song that is dropped here.
-    pub fn keep_upcoming(&mut self) {
-        self.encodings.keep_upcoming();
+    /// Sets whether all upcoming songs are indispensable. Other nodes drop their copies of a song that is dropped here.
+    pub fn keep_upcoming(&mut self, keeps: bool) {
+        self.encodings.keep_upcoming(keeps);
     }
 
     /// Whether [`Supplier::stop_encoding`] has been called.

@@ -73,8 +73,8 @@ impl OwnEncodings {
         }
     }
 
-    pub(super) fn keep_upcoming(&mut self) {
-        self.keeps_upcoming = true;
+    pub(super) fn keep_upcoming(&mut self, keeps: bool) {
+        self.keeps_upcoming = keeps;
     }
 
     pub(super) fn keeps_upcoming(&self) -> bool {
