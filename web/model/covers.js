@@ -11,7 +11,7 @@ import { showsOwnStation } from './stations.js';
 const MOST_LOADING = 3;
 const MOST_CACHED = 300;
 const MOST_CACHED_BYTES = 96 << 20;
-/** How long a picture may make no progress. The node may wait a minute for memory, and then fetch it from another. */
+/** How long a picture may make no progress. The node may wait a minute for memory, and then fetch the picture from another node. */
 const TIMEOUT_MS = 120000;
 /** A picture that comes into view after this time is checked for changes. */
 const FRESH_MS = 60000;

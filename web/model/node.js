@@ -78,7 +78,7 @@ function textOf({ method, body, file }) {
  * @returns {Promise<Omit<Response, 'json'> & { json: () => Promise<ResponseOf<R>> }>}
  */
 export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCached = false } = {}) {
-  // A browser does not report the progress of an upload, so it is the node that notices a stall.
+  // `fetch` does not report the progress of an upload, so only the node can notice that it has stalled.
   const timer = stallTimer(timeoutMs, (request.file?.size ?? 0) / MIN_BYTES_PER_MS);
   const { signal } = timer;
   const body = request.file ?? textOf(request);
@@ -95,10 +95,20 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   let response = await send(isCached && !isVisiting());
   // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
-  if (response.ok) return response.body ? new Response(response.body.pipeThrough(timer.progress), response) : response;
+  if (response.ok) return withProgress(response, timer.progress);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const { code, error } = (await response.json().catch(() => null)) ?? {};
   throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`));
+}
+
+/**
+ * Passes a response's body through `progress`. The copy keeps the URL, under which the browser has recorded the request's timing.
+ * @param {Response} response
+ * @param {TransformStream} progress
+ */
+function withProgress(response, progress) {
+  if (!response.body) return response;
+  return Object.defineProperty(new Response(response.body.pipeThrough(progress), response), 'url', { value: response.url });
 }
 
 /**
