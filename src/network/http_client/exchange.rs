@@ -53,7 +53,9 @@ pub(super) fn exchange(
         Some(body) => agent.post(&url).header("connection", "close").send(body),
     };
     let mut response = response.map_err(|error| match error {
-        ureq::Error::Other(error) if error.is::<ConnectError>() => job.failed(error.to_string()),
+        ureq::Error::Other(error) if error.is::<ConnectError>() => {
+            job.failed_at(Stage::Connecting, error.to_string())
+        }
         error => failed(describe(error)),
     })?;
     let wait = clock.now().since(began);

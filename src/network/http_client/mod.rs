@@ -138,6 +138,8 @@ pub enum FetchError {
 /// How far a failed request got.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Stage {
+    /// This computer could not make the request.
+    Unsent,
     /// No connection was made.
     Connecting,
     /// The server accepted the connection.
@@ -352,7 +354,7 @@ impl Job {
 
     /// The error for a request that was not made.
     pub(crate) fn failed(&self, why: String) -> FetchError {
-        self.failed_at(Stage::Connecting, why)
+        self.failed_at(Stage::Unsent, why)
     }
 
     pub(crate) fn failed_at(&self, stage: Stage, why: String) -> FetchError {

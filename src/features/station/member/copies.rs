@@ -23,6 +23,8 @@ use lanradio_wire::{PlanDigest, TrackId};
 const MAX_FRAMES_BYTES: usize = MAX_PIECE_BYTES + (128 << 10);
 /// How long a request may make no progress before another node is asked.
 const STALL_TIMEOUT: Duration = Duration::from_secs(1);
+/// The default bitrate. A proposal drains from the socket's buffer unseen, so its timeout allows for a link that is this slow.
+const MUSIC_BYTES_PER_SECOND: u32 = 16_000;
 /// A warning is shown after this many consecutive refusals of a proposal (1.5 s). The first few are normal, until the leader has heard of
 /// this node.
 const REFUSALS_BEFORE_WARNING: u32 = 3;
@@ -74,12 +76,12 @@ impl Member {
         }
         match (purpose, fetched.result) {
             (Purpose::Plan(digest), Ok(bytes)) => {
-                self.copies.stalls.handle_plan(from);
+                self.copies.stalls.handle_plan();
                 if let Err(error) = self.engine.handle_plan(digest, &bytes, now) {
                     self.detail(error.to_string());
                 }
             }
-            (Purpose::Plan(_), Err(error)) => self.count_failure(from, &error, now),
+            (Purpose::Plan(_), Err(error)) => self.count_failure(purpose, from, &error, now),
             (Purpose::Frames(track), result) => {
                 let has_new_frames = self.handle_piece(track, from, result, now);
                 self.engine
@@ -146,6 +148,8 @@ impl Member {
         if pending.any(|(_, job)| job.addr == addr && job.path == path && job.body == body) {
             return;
         }
+        let sent_bytes = body.as_ref().map_or(0, Vec::len) as u64;
+        let timeout = STALL_TIMEOUT + Duration::from_secs(sent_bytes) / MUSIC_BYTES_PER_SECOND;
         self.copies.next_key += 1;
         let job = Job {
             key: self.copies.next_key,
@@ -157,7 +161,7 @@ impl Member {
                 Purpose::Frames(_) => MAX_FRAMES_BYTES,
                 Purpose::Proposal => 1 << 10,
             },
-            timeout: STALL_TIMEOUT,
+            timeout,
         };
         self.copies.pending.insert(job.key, (purpose, job.clone()));
         self.emit(match purpose {
@@ -186,24 +190,35 @@ impl Member {
         if has_new_frames {
             self.copies.stalls.handle_growth();
         } else if let Err(error) = &result {
-            self.count_failure(from, error, now);
+            self.count_failure(Purpose::Frames(track), from, error, now);
         } else if !blocks.is_empty() && !self.frames.is_full() {
             // The link is so slow that the frames were on air before they arrived.
             let cause = StallCause::NoProgress;
-            self.copies.stalls.handle_failure(from, cause, now);
+            self.copies.stalls.handle_failure(from, cause, true, now);
         }
         has_new_frames
     }
 
-    /// Counts a request that the network has let down. A refusal shows that the network works.
-    fn count_failure(&mut self, from: SocketAddr, error: &FetchError, now: Instant) {
-        if let FetchError::Failed { stage, .. } = error {
-            let cause = match stage {
-                Stage::Connecting => StallCause::NoConnection,
-                Stage::Connected | Stage::Receiving(_) => StallCause::NoProgress,
-            };
-            self.copies.stalls.handle_failure(from, cause, now);
-        }
+    /// Counts a request that has failed in the network. A refusal shows that the network works.
+    fn count_failure(
+        &mut self,
+        purpose: Purpose,
+        from: SocketAddr,
+        error: &FetchError,
+        now: Instant,
+    ) {
+        let FetchError::Failed { stage, .. } = error else {
+            return;
+        };
+        let cause = match stage {
+            Stage::Unsent => return,
+            Stage::Connecting => StallCause::NoConnection,
+            Stage::Connected | Stage::Receiving(_) => StallCause::NoProgress,
+        };
+        let for_frames = matches!(purpose, Purpose::Frames(_));
+        self.copies
+            .stalls
+            .handle_failure(from, cause, for_frames, now);
     }
 
     fn count_refusal(&mut self, error: &FetchError) {

@@ -38,6 +38,8 @@ struct Series {
     last_at: Instant,
     from: SocketAddr,
     cause: StallCause,
+    /// A request for frames is among them, and not only requests for plans.
+    has_frames: bool,
 }
 
 /// Tracks the requests that have failed since a copy last grew.
@@ -47,8 +49,14 @@ pub(super) struct StallDetector {
 }
 
 impl StallDetector {
-    /// Records a request that has brought nothing.
-    pub(super) fn handle_failure(&mut self, from: SocketAddr, cause: StallCause, now: Instant) {
+    /// Records a request that has brought nothing. It was either `for_frames` or for a plan.
+    pub(super) fn handle_failure(
+        &mut self,
+        from: SocketAddr,
+        cause: StallCause,
+        for_frames: bool,
+        now: Instant,
+    ) {
         let before = self.current(now);
         // A slow link also loses some attempts to connect, whereas a firewall blocks them all.
         let has_connected = before
@@ -56,6 +64,7 @@ impl StallDetector {
         self.series = Some(Series {
             first_at: before.map_or(now, |before| before.first_at),
             last_at: now,
+            has_frames: for_frames || before.is_some_and(|before| before.has_frames),
             from,
             cause: if has_connected {
                 StallCause::NoProgress
@@ -70,9 +79,9 @@ impl StallDetector {
         self.series = None;
     }
 
-    /// Records that a plan has arrived. That says nothing about the other nodes, whose frames may still be out of reach.
-    pub(super) fn handle_plan(&mut self, from: SocketAddr) {
-        self.series.take_if(|series| series.from == from);
+    /// Records that a plan has arrived. Frames may still be out of reach.
+    pub(super) fn handle_plan(&mut self) {
+        self.series.take_if(|series| !series.has_frames);
     }
 
     pub(super) fn stalled_copy(&self, now: Instant) -> Option<StalledCopy> {
@@ -111,11 +120,11 @@ mod tests {
     fn stall_lasts_from_the_first_failure_until_a_copy_grows_or_the_requests_cease() {
         let mut detector = StallDetector::default();
         for seconds in [1, 8, 15] {
-            detector.handle_failure(node(1), NoConnection, at(seconds));
+            detector.handle_failure(node(1), NoConnection, true, at(seconds));
         }
         assert_eq!(stall(&detector, 20), Some((19, NoConnection)));
         assert_eq!(stall(&detector, 25), None);
-        detector.handle_failure(node(1), NoConnection, at(30));
+        detector.handle_failure(node(1), NoConnection, true, at(30));
         assert_eq!(stall(&detector, 31), Some((1, NoConnection)));
         detector.handle_growth();
         assert_eq!(stall(&detector, 31), None);
@@ -125,18 +134,18 @@ mod tests {
     fn one_connection_rules_out_a_firewall() {
         let mut detector = StallDetector::default();
         for (seconds, cause) in [(1, NoConnection), (2, NoProgress), (3, NoConnection)] {
-            detector.handle_failure(node(1), cause, at(seconds));
+            detector.handle_failure(node(1), cause, true, at(seconds));
         }
         assert_eq!(stall(&detector, 4), Some((3, NoProgress)));
     }
 
     #[test]
-    fn plan_ends_only_a_stall_of_the_same_node() {
-        let mut detector = StallDetector::default();
-        detector.handle_failure(node(1), NoConnection, at(1));
-        detector.handle_plan(node(2));
-        assert!(stall(&detector, 2).is_some());
-        detector.handle_plan(node(1));
-        assert_eq!(stall(&detector, 2), None);
+    fn plan_ends_only_a_stall_of_plans() {
+        for for_frames in [false, true] {
+            let mut detector = StallDetector::default();
+            detector.handle_failure(node(1), NoProgress, for_frames, at(1));
+            detector.handle_plan();
+            assert_eq!(stall(&detector, 2).is_some(), for_frames);
+        }
     }
 }

@@ -150,7 +150,7 @@ impl Exchange {
         let Some(service) = hosts[server].http() else {
             return Some(Fetched::failed(
                 job.key,
-                job.failed("connection refused".into()),
+                job.failed_at(Stage::Connecting, "connection refused".into()),
             ));
         };
         let mut first_byte_at = now;

@@ -11,8 +11,8 @@ use lanradio_wire::time::Instant;
 
 /// The items or operations in one response: about 150 kB, which leaves room for copying music in between.
 const PAGE_ITEMS: usize = 1_000;
-/// A snapshot that no node has read for this long is dropped.
-const SNAPSHOT_KEPT: Duration = Duration::from_secs(3);
+/// A snapshot that no node has read for this long is dropped. On a slow link, one page takes several seconds.
+const SNAPSHOT_KEPT: Duration = Duration::from_secs(30);
 
 /// Serves this node's plan.
 #[derive(Debug, Default)]
