@@ -60,8 +60,8 @@ fn is_whole_site(probe: &Probe, report: &Report) -> bool {
     has_music && probe.own_nodes().any(|node| node.speaker.is_some())
 }
 
-/// Whether a node is a sender. One with a loudspeaker is tied to its station. So is a room with `--station`, but only to a named one,
-/// which is not on air without a sender.
+/// Whether a node is a sender. A node without a loudspeaker is one. So is a node whose station is fixed, if that is the main
+/// station or is on air. A room with `--station` is fixed too, but to a named station, which is not on air without a sender.
 fn sends(node: &Presence) -> bool {
     let is_main = node.station.as_deref() == Some("");
     let is_on_air = node.playback != Playback::Waiting;

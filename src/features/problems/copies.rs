@@ -51,7 +51,7 @@ fn condition(code: Code, holder: &str, failure: &Failure<'_>) -> Condition {
     } else {
         (
             format!("the network is too slow for {copiers} to copy the music from {holder}"),
-            "use cables or move those computers closer to the Wi-Fi, and stop large downloads"
+            "use Ethernet or move those computers closer to the access point, and stop large downloads"
                 .into(),
         )
     };

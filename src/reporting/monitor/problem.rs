@@ -69,7 +69,7 @@ pub enum Code {
     NoSignal,
     /// A room's sound keeps having gaps.
     Dropouts,
-    /// A room plays later than the others, or cannot know its time well enough.
+    /// A room plays later than the others, or cannot keep its clock close enough to the sender's.
     OutOfStep,
     /// A radio does not answer.
     RadioUnreachable,

@@ -16,7 +16,7 @@ use lanradio_wire::time::Instant;
 const QUEUE_US: f64 = 4_000.0;
 /// The shortest round trip is remembered for one to two of these periods.
 const PATH_MEMORY: Duration = Duration::from_secs(900);
-/// After this many queued answers in a row, the least delay of each direction is examined. So many hide the jitter of busy Wi-Fi.
+/// After this many queued answers in a row, the least delay of each direction is examined. That is enough to filter out the jitter of busy Wi-Fi.
 const QUEUED_ANSWERS: usize = 16;
 /// A direction is clear if this many of them agree with the estimate. A queue that rises and falls may pass that point once.
 const CLEAR_ANSWERS: usize = 3;
@@ -24,7 +24,7 @@ const CLEAR_ANSWERS: usize = 3;
 const MAX_CLEAR_US: f64 = 8_000.0;
 /// The standard deviation of a measurement from one direction that agrees with the estimate, in µs.
 const ONE_WAY_SIGMA_US: f64 = 300.0;
-/// How far the jitter of busy Wi-Fi keeps such a measurement off, in µs.
+/// The bias that the jitter of busy Wi-Fi adds to such a measurement, in µs.
 const ONE_WAY_BIAS_US: f64 = 600.0;
 /// The round trip that a leader assumes until it has measured one, in µs. It lies between those of Ethernet and Wi-Fi.
 const USUAL_ROUND_TRIP_US: f64 = 1_000.0;

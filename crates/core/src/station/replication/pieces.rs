@@ -21,13 +21,13 @@ const BURST: Duration = Duration::from_millis(10);
 const MIN_BYTES_PER_SECOND: u128 = 28_000;
 /// Even for that rate, a piece may occupy the link for only this long. A longer gap in the music looks like a fault.
 const MAX_BURST: Duration = Duration::from_millis(50);
-/// That rate justifies a piece of at most this size. Otherwise rooms that wait for each other's pieces would ask for ever more.
+/// The largest piece that is requested in order to reach that rate. Otherwise rooms that wait for each other's pieces would ask for ever more.
 const MAX_BYTES_FOR_RATE: u128 = 32_000;
 /// The part of a body that arrives in the first TCP segment, and so takes none of a transfer's duration.
 const FIRST_SEGMENT_BYTES: usize = 1_200;
 /// TCP sends this much at once, and then waits for a round trip (RFC 6928).
 const INITIAL_WINDOW_BYTES: usize = 14_000;
-/// A measurement is used for this long. After a pause the link may be another one, so the size starts small again (RFC 5681 section 4.1).
+/// A measurement is used for this long. After a pause the link may have changed, so the size starts small again (RFC 5681 section 4.1).
 const MEASUREMENT_LASTS: Duration = Duration::from_secs(1);
 
 /// The measurement of a response that has arrived whole.
