@@ -198,11 +198,11 @@ impl Fetcher {
     /// Queues a request.
     ///
     /// # Errors
-    /// If the queue is full. The error is the request's failed result.
-    pub fn submit(&self, home: Home, job: Job) -> Result<(), Fetched> {
+    /// If the queue is full.
+    pub fn submit(&self, home: Home, job: Job) -> Result<(), FetchError> {
         self.jobs.try_send((home, job)).map_err(|refused| {
             let (_, job) = refused.into_inner();
-            Fetched::failed(job.key, job.failed("too many requests are waiting".into()))
+            job.failed("too many requests are waiting".into())
         })
     }
 }

@@ -28,12 +28,14 @@ struct Running {
 impl Fetchers {
     /// Starts a request. The session is woken when it has a result.
     pub(super) fn submit(&mut self, purpose: Purpose, job: Job, session: &Session) {
+        let key = job.key;
         let submitted = match self.fetcher(purpose, session) {
             Ok(fetcher) => fetcher.submit(session.home(), job),
-            Err(why) => Err(Fetched::failed(job.key, job.failed(why))),
+            Err(why) => Err(job.failed(why)),
         };
-        if let Err(fetched) = submitted {
-            self.failed.push_back((purpose, fetched));
+        if let Err(error) = submitted {
+            self.failed
+                .push_back((purpose, Fetched::failed(key, error)));
             session.system.waiter.waker().wake();
         }
     }
