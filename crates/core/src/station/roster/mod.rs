@@ -7,6 +7,8 @@
 //! A node may offer to take over although it cannot hear its leader. Nodes that have confirmed a heartbeat therefore rank first, and an
 //! heir that fails to confirm is excluded for longer each time. The roster holds at most [`MAX_NODES`], and refuses newcomers when full.
 
+mod peer;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -16,9 +18,10 @@ use super::delivery::Delivery;
 use lanradio_wire::control::{Heartbeat, Held, Hello};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
 use lanradio_wire::report::{Cuts, Report};
-use lanradio_wire::room::{Loudness, Volume};
+use lanradio_wire::room::Loudness;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{NodeId, PlanDigest, Term, TrackId};
+use lanradio_wire::{NodeId, Term};
+pub use peer::{Confirmation, Peer};
 
 /// The maximum number of nodes in the roster. Further nodes are served, but not listed.
 pub const MAX_NODES: usize = 1_024;
@@ -44,62 +47,6 @@ const SCAN_EVERY: Duration = Duration::from_millis(100);
 const WATERMARK_DELAY: Duration = Duration::from_millis(500);
 /// How often the heirs are ranked again, unless one is gone.
 const RERANK_EVERY: Duration = Duration::from_secs(1);
-
-/// What is known of another node.
-#[derive(Clone, Debug)]
-pub struct Peer {
-    /// Its address.
-    pub addr: SocketAddr,
-    /// Its name.
-    pub name: String,
-    /// Its readiness to take over.
-    pub standing: TakeoverReadiness,
-    /// Its latest receiver report and when that arrived. Only a leader receives reports.
-    pub report: Option<(Report, Instant)>,
-    /// How often its sound was cut, as last reported.
-    pub cuts: u32,
-    /// Its volume, if it plays sound.
-    pub volume: Option<Volume>,
-    /// Its playback is degraded: it has gaps, or no sound.
-    pub suffers: bool,
-    /// Its watermark: the last track of the queue up to which it holds everything that is still to be played.
-    pub held_to: Option<TrackId>,
-    /// Its watermark for this node's own tracks only, and when that arrived.
-    pub own_held_to: Option<(TrackId, Instant)>,
-    /// When it was last heard.
-    pub heard_at: Instant,
-    /// It fell silent while leading, and has not been heard since.
-    pub fell_silent: bool,
-    /// Its confirmation of the newest heartbeat.
-    pub confirmed: Option<Confirmation>,
-    /// When it entered the roster.
-    pub known_since: Instant,
-    /// When it became an heir, if it is one.
-    heir_since: Option<Instant>,
-    /// It failed to confirm as an heir, and is excluded until this time.
-    no_heir_until: Option<Instant>,
-    /// It has confirmed a heartbeat of this leader, or was an heir of the previous one.
-    proven: bool,
-    /// How many times it was an heir without ever confirming.
-    failures: u32,
-    /// Its timeout when it was last heard. It scheduled its next hello for the number of nodes at that time, which may since have fallen.
-    timeout: Duration,
-}
-
-/// An heir's confirmation of a heartbeat.
-#[derive(Clone, Copy, Debug)]
-pub struct Confirmation {
-    /// The leader's term.
-    pub term: Term,
-    /// The heartbeat's number.
-    pub number: u64,
-    /// The plan that the heir held.
-    pub plan: PlanDigest,
-    /// When the confirmation arrived.
-    pub at: Instant,
-    /// The heir has accepted the leader's offer to hand over to it.
-    pub accepts: bool,
-}
 
 /// The nodes of a station, without this one.
 #[derive(Debug, Default)]
@@ -509,6 +456,7 @@ impl Roster {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use lanradio_wire::PlanDigest;
 
     const TERM: Term = Term {
         counter: 3,
