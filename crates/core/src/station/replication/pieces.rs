@@ -66,7 +66,15 @@ impl Transfer {
 /// The latest response of each holder that has answered recently.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
-    latest: BTreeMap<SocketAddr, (Transfer, Instant)>,
+    latest: BTreeMap<SocketAddr, Latest>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Latest {
+    transfer: Transfer,
+    at: Instant,
+    /// The size of the next piece.
+    next_bytes: usize,
 }
 
 impl Pieces {
@@ -77,21 +85,33 @@ impl Pieces {
         transfer: Option<Transfer>,
         now: Instant,
     ) {
+        let requested = self.next_bytes(holder, now);
         self.latest
-            .retain(|other, (_, at)| *other != holder && now.since(*at) < MEASUREMENT_LASTS);
-        self.latest
-            .extend(transfer.map(|transfer| (holder, (transfer, now))));
+            .retain(|other, latest| *other != holder && now.since(latest.at) < MEASUREMENT_LASTS);
+        let Some(transfer) = transfer else { return };
+        // A short and quick response shows only that the holder had no more to send (RFC 7661).
+        let is_limited_by_holder = transfer.bytes < requested && transfer.duration <= BURST;
+        let latest = Latest {
+            transfer,
+            at: now,
+            next_bytes: if is_limited_by_holder {
+                requested
+            } else {
+                transfer.next_bytes()
+            },
+        };
+        self.latest.insert(holder, latest);
     }
 
     /// The holder's latest response, unless that is too old or a request has failed since.
     pub(super) fn latest(&self, holder: SocketAddr, now: Instant) -> Option<Transfer> {
-        let (transfer, at) = self.latest.get(&holder)?;
-        (now.since(*at) < MEASUREMENT_LASTS).then_some(*transfer)
+        self.recent(holder, now).map(|latest| latest.transfer)
     }
 
     /// The size of the next piece to request from a holder.
     pub(super) fn next_bytes(&self, holder: SocketAddr, now: Instant) -> usize {
-        self.latest(holder, now).unwrap_or_default().next_bytes()
+        let latest = self.recent(holder, now);
+        latest.map_or(MIN_PIECE_BYTES, |latest| latest.next_bytes)
     }
 
     /// The time that the slowest of the recent responses took.
@@ -102,6 +122,11 @@ impl Pieces {
             .filter_map(|holder| self.latest(*holder, now));
         let times = recent.map(|transfer| transfer.wait + transfer.duration);
         times.max().unwrap_or_default()
+    }
+
+    fn recent(&self, holder: SocketAddr, now: Instant) -> Option<&Latest> {
+        let latest = self.latest.get(&holder)?;
+        (now.since(latest.at) < MEASUREMENT_LASTS).then_some(latest)
     }
 }
 
@@ -149,6 +174,20 @@ mod tests {
             let pieces = after(bytes, wait_ms, duration_ms);
             assert_eq!(pieces.next_bytes(HOLDER, at(1)), next, "{what}");
         }
+    }
+
+    #[test]
+    fn short_response_keeps_the_size_unless_it_was_slow() {
+        let mut pieces = after(50_000, 1, 1);
+        pieces.handle_response(HOLDER, Some(Transfer::default()), at(100));
+        assert_eq!(pieces.next_bytes(HOLDER, at(200)), 100_000);
+        let slow = Transfer {
+            bytes: 5_000,
+            wait: Duration::from_millis(5),
+            duration: Duration::from_millis(60),
+        };
+        pieces.handle_response(HOLDER, Some(slow), at(200));
+        assert_eq!(pieces.next_bytes(HOLDER, at(201)), MIN_PIECE_BYTES);
     }
 
     #[test]
