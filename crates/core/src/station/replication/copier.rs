@@ -76,7 +76,8 @@ impl Copier {
         let Some((missing, from)) = self.pending.take() else {
             return;
         };
-        self.pieces.handle_response(from, transfer, now);
+        self.pieces
+            .handle_response(from, missing.is_growing, transfer, now);
         if has_new {
             self.failures.remove(&missing.asset);
             self.recover_at = None;
@@ -140,7 +141,7 @@ impl Copier {
             from,
             asset: missing.asset,
             first: missing.first,
-            bytes: self.pieces.next_bytes(from, now),
+            bytes: self.pieces.next_bytes(from, missing.is_growing, now),
         })
     }
 

@@ -66,15 +66,10 @@ impl Transfer {
 /// The latest response of each holder that has answered recently.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
-    latest: BTreeMap<SocketAddr, Latest>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Latest {
-    transfer: Transfer,
-    at: Instant,
-    /// The size of the next piece.
-    next_bytes: usize,
+    latest: BTreeMap<SocketAddr, (Transfer, Instant)>,
+    /// The latest response for a finished asset. One that is still growing often has little to send, which says nothing about the link,
+    /// and must not shrink the pieces of the assets that take turns with it.
+    finished: Option<(SocketAddr, Transfer, Instant)>,
 }
 
 impl Pieces {
@@ -82,36 +77,34 @@ impl Pieces {
     pub(super) fn handle_response(
         &mut self,
         holder: SocketAddr,
+        is_growing: bool,
         transfer: Option<Transfer>,
         now: Instant,
     ) {
-        let requested = self.next_bytes(holder, now);
+        if !is_growing || transfer.is_none() {
+            self.finished = transfer.map(|transfer| (holder, transfer, now));
+        }
         self.latest
-            .retain(|other, latest| *other != holder && now.since(latest.at) < MEASUREMENT_LASTS);
-        let Some(transfer) = transfer else { return };
-        // A short and quick response shows only that the holder had no more to send (RFC 7661).
-        let is_limited_by_holder = transfer.bytes < requested && transfer.duration <= BURST;
-        let latest = Latest {
-            transfer,
-            at: now,
-            next_bytes: if is_limited_by_holder {
-                requested
-            } else {
-                transfer.next_bytes()
-            },
-        };
-        self.latest.insert(holder, latest);
+            .retain(|other, (_, at)| *other != holder && now.since(*at) < MEASUREMENT_LASTS);
+        self.latest
+            .extend(transfer.map(|transfer| (holder, (transfer, now))));
     }
 
     /// The holder's latest response, unless that is too old or a request has failed since.
     pub(super) fn latest(&self, holder: SocketAddr, now: Instant) -> Option<Transfer> {
-        self.recent(holder, now).map(|latest| latest.transfer)
+        let (transfer, at) = self.latest.get(&holder)?;
+        (now.since(*at) < MEASUREMENT_LASTS).then_some(*transfer)
     }
 
     /// The size of the next piece to request from a holder.
-    pub(super) fn next_bytes(&self, holder: SocketAddr, now: Instant) -> usize {
-        let latest = self.recent(holder, now);
-        latest.map_or(MIN_PIECE_BYTES, |latest| latest.next_bytes)
+    pub(super) fn next_bytes(&self, holder: SocketAddr, is_growing: bool, now: Instant) -> usize {
+        let finished = self.finished.filter(|(from, _, at)| {
+            !is_growing && *from == holder && now.since(*at) < MEASUREMENT_LASTS
+        });
+        let last = finished.map(|(_, transfer, _)| transfer);
+        last.or(self.latest(holder, now))
+            .unwrap_or_default()
+            .next_bytes()
     }
 
     /// The time that the slowest of the recent responses took.
@@ -122,11 +115,6 @@ impl Pieces {
             .filter_map(|holder| self.latest(*holder, now));
         let times = recent.map(|transfer| transfer.wait + transfer.duration);
         times.max().unwrap_or_default()
-    }
-
-    fn recent(&self, holder: SocketAddr, now: Instant) -> Option<&Latest> {
-        let latest = self.latest.get(&holder)?;
-        (now.since(latest.at) < MEASUREMENT_LASTS).then_some(latest)
     }
 }
 
@@ -148,7 +136,7 @@ mod tests {
             duration: Duration::from_millis(duration_ms),
         };
         let mut pieces = Pieces::default();
-        pieces.handle_response(HOLDER, Some(transfer), at(0));
+        pieces.handle_response(HOLDER, false, Some(transfer), at(0));
         pieces
     }
 
@@ -172,33 +160,27 @@ mod tests {
             ("an empty response", 0, 1, 0, MIN_PIECE_BYTES),
         ] {
             let pieces = after(bytes, wait_ms, duration_ms);
-            assert_eq!(pieces.next_bytes(HOLDER, at(1)), next, "{what}");
+            assert_eq!(pieces.next_bytes(HOLDER, false, at(1)), next, "{what}");
         }
     }
 
     #[test]
-    fn short_response_keeps_the_size_unless_it_was_slow() {
+    fn growing_asset_does_not_shrink_the_pieces_of_a_finished_one() {
         let mut pieces = after(50_000, 1, 1);
-        pieces.handle_response(HOLDER, Some(Transfer::default()), at(100));
-        assert_eq!(pieces.next_bytes(HOLDER, at(200)), 100_000);
-        let slow = Transfer {
-            bytes: 5_000,
-            wait: Duration::from_millis(5),
-            duration: Duration::from_millis(60),
-        };
-        pieces.handle_response(HOLDER, Some(slow), at(200));
-        assert_eq!(pieces.next_bytes(HOLDER, at(201)), MIN_PIECE_BYTES);
+        pieces.handle_response(HOLDER, true, Some(Transfer::default()), at(100));
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(200)), 100_000);
+        assert_eq!(pieces.next_bytes(HOLDER, true, at(200)), MIN_PIECE_BYTES);
     }
 
     #[test]
     fn size_starts_small_after_a_pause_or_a_failure_and_with_another_holder() {
         let mut pieces = after(50_000, 1, 1);
         let other = SocketAddr::new(HOLDER.ip(), 2);
-        assert_eq!(pieces.next_bytes(other, at(1)), MIN_PIECE_BYTES);
-        pieces.handle_response(other, None, at(1));
-        assert_eq!(pieces.next_bytes(HOLDER, at(999)), 100_000);
-        assert_eq!(pieces.next_bytes(HOLDER, at(1_000)), MIN_PIECE_BYTES);
-        pieces.handle_response(HOLDER, None, at(2));
-        assert_eq!(pieces.next_bytes(HOLDER, at(3)), MIN_PIECE_BYTES);
+        assert_eq!(pieces.next_bytes(other, false, at(1)), MIN_PIECE_BYTES);
+        pieces.handle_response(other, false, None, at(1));
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(999)), 100_000);
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(1_000)), MIN_PIECE_BYTES);
+        pieces.handle_response(HOLDER, false, None, at(2));
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(3)), MIN_PIECE_BYTES);
     }
 }
