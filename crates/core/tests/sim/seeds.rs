@@ -268,7 +268,12 @@ fn regression_seeds_break_no_invariant() {
     let leaves_twice = [run(5_898), run_with_quorum(5_898)];
     // An owner that has stalled hears a watermark that passes its song, before it learns that the leader has given the song up.
     let lost_song = run(1_798_902_813_427);
-    for world in leaves_twice.into_iter().chain([lost_song]) {
+    // A room that has stalled reads in one turn that its station has ended, and that an older term is still on air.
+    let rejoins = run(1_799_070_075_226);
+    // The leader dies before it has encoded the next song, so no heir has the next 5 s, although one has more than the other.
+    let no_heir_is_eligible = run(1_799_070_078_612);
+    let others = [lost_song, rejoins, no_heir_is_eligible];
+    for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;
         let violations = &world.violations;
         assert!(

@@ -383,6 +383,8 @@ impl World {
             Event::Solo { .. } => self.hosts[number].watch.is_solo = true,
             Event::Done => self.hosts[number].watch.is_done = true,
             Event::CoverEnd { .. } => self.hosts[number].watch.is_solo = false,
+            // S2 starts afresh. The node may join another leader in this same turn, so `woken` would not see it without one.
+            Event::OffAir { .. } => self.hosts[number].watch.terms.clear(),
             Event::TookOver { frame, .. } => {
                 let watch = &mut self.hosts[number].watch;
                 watch.is_solo = false;
@@ -496,6 +498,7 @@ impl World {
                 && settled
                 && other.engine.node().plan().digest() == digest
                 && holds(other, next)
+                && !runs_out_after_timeline(other, next)
         };
         // A leader that dies just after naming a new plan leaves no standby eligible.
         let is_behind = |other: &usize| {
@@ -517,4 +520,29 @@ impl World {
             self.violate_unless(excuse, "S6", text);
         }
     }
+}
+
+/// Whether the timeline ends within 5 s of `from`, and `host` lacks the songs that would fill the rest of that time.
+fn runs_out_after_timeline(host: &Host, from: FrameIndex) -> bool {
+    let plan = host.engine.node().plan();
+    let Some(end) = plan.timeline.closed_end() else {
+        return false;
+    };
+    let queue = plan.queue();
+    let mut held = end.since(from);
+    for song in queue.playable().chain(queue.playable_fallback()) {
+        // Any successor can encode a pick.
+        if song.is_pick() && song.packets.is_none() {
+            return false;
+        }
+        let cue = queue.cued().filter(|(id, _)| *id == song.id);
+        let start = cue.map_or(0, |(_, frame)| frame);
+        let frames = host.shelf.held_from(song.encoding, start);
+        held += frames;
+        if song.frames().is_none_or(|length| start + frames < length) {
+            return held < NEXT_FRAMES;
+        }
+    }
+    let is_list_unfinished = !queue.state().adding.is_empty();
+    held < NEXT_FRAMES && is_list_unfinished
 }
