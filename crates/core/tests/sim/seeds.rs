@@ -272,7 +272,9 @@ fn regression_seeds_break_no_invariant() {
     let rejoins = run(1_799_070_075_226);
     // The leader dies before it has encoded the next song, so no heir has the next 5 s, although one has more than the other.
     let no_heir_is_eligible = run(1_799_070_078_612);
-    let others = [lost_song, rejoins, no_heir_is_eligible];
+    // A survivor whose timeline is still empty moves its end, so the plan needs a new digest.
+    let empty_timeline = run(1_799_070_080_413);
+    let others = [lost_song, rejoins, no_heir_is_eligible, empty_timeline];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;
         let violations = &world.violations;

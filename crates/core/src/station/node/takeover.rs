@@ -10,7 +10,6 @@ use crate::station::clock::StationClock;
 use crate::station::flaws::Flaw;
 use crate::station::pacing::Pacer;
 use crate::station::planner::Planner;
-use crate::station::timeline::Timeline;
 use lanradio_wire::time::is_plausible;
 use lanradio_wire::{FrameIndex, Slot, Term};
 
@@ -77,8 +76,8 @@ pub(super) fn succeed(
     session.quorum = follower.quorum;
     let timeline = &mut session.plan.timeline;
     if timeline.spans().is_empty() && timeline.runs().is_empty() && timeline.end() != first {
-        // The old leader died before its plan arrived, so start a new timeline at the frame where it stopped.
-        *timeline = Timeline::new(first);
+        // The old leader died before its plan arrived, so the empty timeline continues at the frame where it stopped.
+        timeline.cut(first);
     }
     if let Some(run) = timeline.run_at(first) {
         let pacer = Pacer::resume(clock, run, session.buffer, first);
