@@ -137,8 +137,13 @@ def test_stereo_pair_is_one_player_and_both_sides_speak(ha, building, voice):
         ha.expect(player, friendly_name="garden")
 
         ha.act("volume_set", player, volume_level=0.4)
-        speakers = kitchen.room("garden")["speakers"]
-        assert [speaker["volume_percent"] for speaker in speakers] == [40, 40]
+
+        # Each speaker reports its own volume, which reaches the kitchen a moment later.
+        def volumes():
+            speakers = kitchen.room("garden")["speakers"]
+            return [speaker["volume_percent"] for speaker in speakers]
+
+        until(lambda: volumes() == [40, 40])
         speak(ha, voice, [player])
         until(lambda: all(played(box)[earlier[box] :] for box in pair))
         assert not played(kitchen)[earlier[kitchen] :]
