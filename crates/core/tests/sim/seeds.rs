@@ -274,7 +274,15 @@ fn regression_seeds_break_no_invariant() {
     let no_heir_is_eligible = run(1_799_070_078_612);
     // A survivor whose timeline is still empty moves its end, so the plan needs a new digest.
     let empty_timeline = run(1_799_070_080_413);
-    let others = [lost_song, rejoins, no_heir_is_eligible, empty_timeline];
+    // A partition heals after a room has left.
+    let has_left = run(1_799_070_092_689);
+    let others = [
+        lost_song,
+        rejoins,
+        no_heir_is_eligible,
+        empty_timeline,
+        has_left,
+    ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;
         let violations = &world.violations;

@@ -300,6 +300,10 @@ impl Host {
 
     /// Notes what the player has decided.
     pub(crate) fn listen(&mut self, decision: &Decision) {
+        // A real process has exited by now. The player would go on without its node, and follow every leader that it hears.
+        if self.watch.is_done {
+            return;
+        }
         match decision {
             Decision::Play { index } => {
                 let player = self.engine.selector().player();
