@@ -5,7 +5,7 @@ use super::checks::{Rule, Violation, violated};
 use super::model::Music;
 use crate::features::station::request::Stop;
 use crate::runtime::tests::problems::STATION_CHANNELS;
-use crate::runtime::tests::{Id, looped, no_standby};
+use crate::runtime::tests::{Id, flags, no_standby};
 
 /// The size of the site during a breakdown, including the laptop that sends.
 const NODES: usize = 10;
@@ -74,8 +74,7 @@ impl Building {
             self.stop(whole)?;
         }
         self.world.disk.set_stalled(true);
-        // Songs that play once have other source ids than the usual loop, so the rooms would store each of them a second time.
-        let laptop = self.world.send("laptop", &SONGS, &looped());
+        let laptop = self.world.send("laptop", &SONGS, &flags());
         self.music_due.insert(whole.network);
         self.wait(LASTS_S);
         self.expect_music_of(whole);
