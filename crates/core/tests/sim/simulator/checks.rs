@@ -383,7 +383,7 @@ impl World {
             Event::Solo { .. } => self.hosts[number].watch.is_solo = true,
             Event::Done => self.hosts[number].watch.is_done = true,
             Event::CoverEnd { .. } => self.hosts[number].watch.is_solo = false,
-            // S2 starts afresh. The node may join another leader in this same turn, so `woken` would not see it without one.
+            // `woken` misses the end of a station if the node joins another leader in the same turn, so S2 is reset here too.
             Event::OffAir { .. } => self.hosts[number].watch.terms.clear(),
             Event::TookOver { frame, .. } => {
                 let watch = &mut self.hosts[number].watch;
