@@ -276,12 +276,15 @@ fn regression_seeds_break_no_invariant() {
     let empty_timeline = run(1_799_070_080_413);
     // A partition heals after a room has left.
     let has_left = run(1_799_070_092_689);
+    // A solo node returns to a new leader whose clock has lost time, and must not cover for it using the old arrival grid.
+    let other_clock = run(1_799_076_455_049);
     let others = [
         lost_song,
         rejoins,
         no_heir_is_eligible,
         empty_timeline,
         has_left,
+        other_clock,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;

@@ -103,7 +103,7 @@ impl Follower {
             Relation::Adopt => {
                 let leader = NodeId(u64::from(element.term.leader) << 32);
                 let counter = element.term.counter;
-                self.adopt(ctx, Term { counter, leader }, arrived);
+                self.adopt(ctx, Term { counter, leader }, !cover, arrived);
             }
             Relation::Followed => {}
         }
@@ -181,7 +181,7 @@ impl Follower {
                 return Continue(false);
             }
             Relation::Rival => return Continue(false),
-            Relation::Adopt => self.adopt(ctx, beat.term, arrived),
+            Relation::Adopt => self.adopt(ctx, beat.term, true, arrived),
             Relation::Followed => {}
         }
         if !self.check_heartbeat(ctx, from, beat, arrived) {

@@ -100,15 +100,18 @@ impl Follower {
         usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
     }
 
-    /// Starts to follow a higher term.
+    /// Starts to follow a higher term, which this node has heard from the `leader_itself` or in a cover.
     pub(in crate::station::node) fn adopt(
         &mut self,
         ctx: &mut NodeContext,
         term: Term,
+        leader_itself: bool,
         now: Instant,
     ) {
+        // A solo node learns the grid afresh from the leader, because the others may have changed to another clock while it was cut off.
+        let keeps_grid = !(self.is_solo() && leader_itself);
         self.stop_covering(ctx);
-        let synced = ctx.session.clock.trusted(now);
+        let synced = ctx.session.clock.trusted(now).filter(|_| keeps_grid);
         tracing::debug!(from = %self.term, to = %term, "following a higher term");
         let old = std::mem::replace(self, Follower::new(term, now));
         self.quorum = old.quorum;
