@@ -190,6 +190,35 @@ fn resident_sender_encodes_a_song_again_only_if_its_file_or_the_bitrate_has_chan
 }
 
 #[test]
+fn song_is_stored_once_for_each_bitrate_whether_it_is_looped_or_not() {
+    let mut world = World::new();
+    let card = Card::default();
+    let songs = loop_of(&world, 1);
+    world.listen("keeper", &resident(&card));
+    for (mut flags, kbps, files) in [(flags(), 32, 1), (flags(), 64, 2), (looped(), 64, 2)] {
+        flags.encoding.config.bitrate_kbps = kbps;
+        world.send("sender", &songs, &flags);
+        world.run(15.0);
+        assert_eq!(card.names("songs").len(), files, "at {kbps} kbit/s");
+    }
+}
+
+#[test]
+fn sender_that_is_restarted_with_another_bitrate_repeats_no_song() {
+    let mut world = World::new();
+    let songs = loop_of(&world, 5);
+    let room = world.listen("room", &flags());
+    let sender = world.send("sender", &songs, &flags());
+    world.run(6.0);
+    world.kill(sender);
+    let mut flags = flags();
+    flags.encoding.config.bitrate_kbps = 64;
+    world.send("sender", &songs, &flags);
+    world.run(40.0);
+    assert_eq!(world[room].songs(), songs);
+}
+
+#[test]
 #[ignore = "slow"]
 fn damaged_songs_are_never_played_and_are_replaced_from_another_resident() {
     let mut world = World::new();

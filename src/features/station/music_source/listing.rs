@@ -203,17 +203,7 @@ impl MusicSource {
                     if let (Some(folders), Some(source)) = (&mut listing.folders, listed) {
                         folders[usize::from(is_fallback)].handle_listed(source);
                     }
-                    // Residents reuse packets while the source id is unchanged, so the id must reflect the encoder settings if the packets
-                    // may be kept. Those of a song that plays once are kept only by a cache.
-                    let is_kept =
-                        listing.turn != Turn::Once || is_fallback || member.song_cache.is_some();
-                    let source = source.map(|source| {
-                        if is_kept {
-                            source.changed_by(deviation(self.encoding))
-                        } else {
-                            source
-                        }
-                    });
+                    let source = source.map(|source| source.changed_by(deviation(self.encoding)));
                     listing.add(id, source, label, is_fallback, member);
                     member.files.insert(id, item);
                     if let Some(Missing { why, .. }) = missing {

@@ -102,20 +102,29 @@ impl From<EntryId> for TrackId {
 }
 
 /// Names a file. The low 40 bits are a hash of its computer and path, and the others a hash of its size and modification time.
+///
+/// The encoder settings are mixed into the second hash, because residents reuse stored packets for as long as the id is the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SourceId(pub u64);
 
 impl SourceId {
     const LOCATION_BITS: u32 = 40;
+    /// The bits that the encoder settings can change.
+    const SETTINGS_MASK: u64 = 0x3ff << SourceId::LOCATION_BITS;
 
     /// Combines the two hashes.
     pub fn new(location: u64, state: u64) -> SourceId {
         SourceId(state << SourceId::LOCATION_BITS | SourceId(location).location())
     }
 
-    /// The id of a modified version of the same file, for any `difference` from 1 to 2^24 - 1.
+    /// The id of the same file with other encoder settings, for any `difference` below 2^10.
     pub fn changed_by(self, difference: u64) -> SourceId {
         SourceId(self.0 ^ difference << SourceId::LOCATION_BITS)
+    }
+
+    /// Whether both ids name the same version of a file, whatever the encoder settings.
+    pub(crate) fn is_same_file(self, other: SourceId) -> bool {
+        (self.0 ^ other.0) & !SourceId::SETTINGS_MASK == 0
     }
 
     /// The part that stays the same when the file is changed.

@@ -189,7 +189,8 @@ impl Supplier {
             .into_iter()
             .flatten();
         // A modified file takes the place of its old version, unless that has already been played.
-        let same = same.filter(|(_, id, other)| *other == source || plan.queue().is_upcoming(*id));
+        let same = same
+            .filter(|(_, id, old)| is_unchanged(song, Some(*old)) || plan.queue().is_upcoming(*id));
         let is_gone = |list: &ListId| {
             lists
                 .owners
@@ -237,7 +238,7 @@ impl Supplier {
                         .packets
                         .as_ref()
                         .is_some_and(|packets| packets.is_radio);
-                    entry.is_whole() && entry.source == song.source && !is_outdated
+                    entry.is_whole() && is_unchanged(&song, entry.source) && !is_outdated
                 });
                 match entry {
                     Some(entry) if entry.owner == self.me => {}
@@ -323,11 +324,19 @@ impl Supplier {
     }
 }
 
-/// The entry with `song`'s owner and file. It keeps its packets if they are usable.
+/// Whether `song` is the one that had the source id `old` in an earlier run. New encoder settings count as a change only for a song that
+/// plays again, so that they do not repeat the played part of a list.
+fn is_unchanged(song: &Entry, old: Option<SourceId>) -> bool {
+    match (song.source, old) {
+        (Some(new), Some(old)) if song.turn == Turn::Once => new.is_same_file(old),
+        (new, old) => new == old,
+    }
+}
+
+/// The entry with `song`'s owner and file. It keeps its packets if they are usable, and with them the source id that they belong to.
 pub(super) fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEntry {
     let adopted = Entry {
         owner: song.owner,
-        source: song.source,
         is_missing: false,
         ..entry.clone()
     };
@@ -335,6 +344,7 @@ pub(super) fn adopted(entry: &Entry, song: &Entry, is_usable: bool) -> SharedEnt
         return adopted.into();
     }
     SharedEntry::from(Entry {
+        source: song.source,
         label: song.label.clone(),
         packets: None,
         loss: None,
