@@ -278,6 +278,8 @@ fn regression_seeds_break_no_invariant() {
     let has_left = run(1_799_070_092_689);
     // A solo node returns to a new leader whose clock has lost time, and must not cover for it using the old arrival grid.
     let other_clock = run(1_799_076_455_049);
+    // A leader stalls while its clock is frozen.
+    let stalls_frozen = run(1_799_080_000_963);
     let others = [
         lost_song,
         rejoins,
@@ -285,6 +287,7 @@ fn regression_seeds_break_no_invariant() {
         empty_timeline,
         has_left,
         other_clock,
+        stalls_frozen,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;

@@ -65,7 +65,10 @@ impl World {
             Fault::Restart(host) => self.restart(*host),
             Fault::Pause(host, us) => {
                 let machine = &mut self.hosts[*host];
-                machine.paused_until = machine.paused_until.max(self.now_us + us);
+                // A stall is time that passes on the host's clock, so it begins when a freeze has ended.
+                let frozen = machine.not_before.since(machine.clock.local(self.now_us));
+                let begins_us = self.now_us + frozen.as_micros() as u64;
+                machine.paused_until = machine.paused_until.max(begins_us + us);
                 let until = machine.paused_until;
                 self.disturbed_at = self.disturbed_at.max(until);
                 let is_noticed = self.is_noticed(*host, *us);
