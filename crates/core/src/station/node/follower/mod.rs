@@ -60,6 +60,8 @@ pub(super) struct Follower {
     pub(super) base: Option<(FrameIndex, PlanDigest)>,
     /// The arrival grid of the leader's frames.
     frame_arrivals: ArrivalClock,
+    /// This node was solo before this term, and has yet to compare its grid with a packet from the leader.
+    has_solo_grid: bool,
     /// The arrival grid of its heartbeats, which is all that an idle station has.
     heartbeat_arrivals: ArrivalClock,
     pub(super) is_idle: bool,
@@ -104,6 +106,7 @@ impl Follower {
             newest: None,
             base: None,
             frame_arrivals: ArrivalClock::default(),
+            has_solo_grid: false,
             heartbeat_arrivals: ArrivalClock::default(),
             is_idle: false,
             is_bridged: false,

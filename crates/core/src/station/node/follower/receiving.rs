@@ -103,7 +103,7 @@ impl Follower {
             Relation::Adopt => {
                 let leader = NodeId(u64::from(element.term.leader) << 32);
                 let counter = element.term.counter;
-                self.adopt(ctx, Term { counter, leader }, !cover, arrived);
+                self.adopt(ctx, Term { counter, leader }, arrived);
             }
             Relation::Followed => {}
         }
@@ -148,6 +148,7 @@ impl Follower {
             self.base = self.newest;
         }
         if let Some(slot) = slot {
+            self.check_solo_grid(slot.due_us(), arrived);
             self.frame_arrivals.handle_arrival(slot, arrived);
         }
         self.sign_of_life(ctx, arrived);
@@ -181,7 +182,7 @@ impl Follower {
                 return Continue(false);
             }
             Relation::Rival => return Continue(false),
-            Relation::Adopt => self.adopt(ctx, beat.term, true, arrived),
+            Relation::Adopt => self.adopt(ctx, beat.term, arrived),
             Relation::Followed => {}
         }
         if !self.check_heartbeat(ctx, from, beat, arrived) {
@@ -231,6 +232,7 @@ impl Follower {
         self.is_bridged = succession.is_bridged();
         self.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         self.is_idle = beat.state != State::Playing;
+        self.check_solo_grid(beat.sent_at_us, arrived);
         self.heartbeat_arrivals
             .handle_sample(beat.sent_at_us, arrived);
         if beat.state == State::Idle {

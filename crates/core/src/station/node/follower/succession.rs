@@ -9,6 +9,7 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 
 use super::{CLAIM_AFTER_IDLE, Follower, Rival};
+use crate::station::clock::StationClock;
 use crate::station::flaws::Flaw;
 use crate::station::node::flow::{Flow, Transition};
 use crate::station::node::{Event, GUARD, NodeContext};
@@ -100,18 +101,16 @@ impl Follower {
         usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
     }
 
-    /// Starts to follow a higher term, which this node has heard from the `leader_itself` or in a cover.
+    /// Starts to follow a higher term.
     pub(in crate::station::node) fn adopt(
         &mut self,
         ctx: &mut NodeContext,
         term: Term,
-        leader_itself: bool,
         now: Instant,
     ) {
-        // A solo node learns the grid afresh from the leader, because the others may have changed to another clock while it was cut off.
-        let keeps_grid = !(self.is_solo() && leader_itself);
+        let was_solo = self.is_solo();
         self.stop_covering(ctx);
-        let synced = ctx.session.clock.trusted(now).filter(|_| keeps_grid);
+        let synced = ctx.session.clock.trusted(now);
         tracing::debug!(from = %self.term, to = %term, "following a higher term");
         let old = std::mem::replace(self, Follower::new(term, now));
         self.quorum = old.quorum;
@@ -124,6 +123,7 @@ impl Follower {
             let arrives_us = arrives.station_us(now);
             if is_plausible(shown.station_us(now) as i64 - arrives_us as i64) {
                 self.frame_arrivals.handle_sample(arrives_us, now);
+                self.has_solo_grid = was_solo;
             }
         }
         let was_silent = now.since(old.heard_at) > SILENT_AFTER;
@@ -138,6 +138,20 @@ impl Follower {
             term,
             reason: "followed",
         });
+    }
+
+    /// Discards a solo node's grid if the new leader's first packet, sent at `station_us`, is more than a frame behind it.
+    ///
+    /// The others may have changed to another clock while this node was cut off. Its covers would then depose a healthy leader.
+    pub(super) fn check_solo_grid(&mut self, station_us: u64, arrived: Instant) {
+        let is_behind = |grid: StationClock| {
+            grid.station_us(arrived).saturating_sub(station_us) > FRAME.as_micros() as u64
+        };
+        if std::mem::take(&mut self.has_solo_grid)
+            && self.frame_arrivals.clock().is_some_and(is_behind)
+        {
+            self.frame_arrivals.reset();
+        }
     }
 
     /// Notifies the leader of a lower term that its term is over, if the followed leader is silent and so cannot do it.
