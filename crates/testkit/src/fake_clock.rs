@@ -1,12 +1,16 @@
 //! A wall clock for one process that is wrong, and that the test can step.
 //!
-//! It preloads libfaketime directly. The `faketime` program would stay as the parent, and killing it would leave the process running.
+//! It preloads libfaketime directly, and never runs the `faketime` program. That program would stay as the parent, and killing it would
+//! leave the process running. It also fails if it gets the id of a killed process, whose semaphore libfaketime has left in `/dev/shm`.
 
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::environment::{require, run};
+use crate::environment::require;
+
+/// The build of libfaketime for programs with threads. The dynamic loader expands `$LIB` to the system's folder of libraries.
+const LIBRARY: &str = "/usr/$LIB/faketime/libfaketimeMT.so.1";
 
 /// The file that holds a clock's error.
 #[derive(Debug)]
@@ -33,15 +37,19 @@ impl FakeClock {
     /// Makes `command` see this clock.
     #[track_caller]
     pub fn apply(&self, command: &mut Command) {
+        command.envs(self.variables());
+    }
+
+    /// The environment variables with which a process sees this clock.
+    #[track_caller]
+    pub fn variables(&self) -> [(&str, &str); 4] {
+        // The program's package brings the library.
         require("faketime");
-        let library = run(Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]));
-        command
-            .env(
-                "LD_PRELOAD",
-                String::from_utf8_lossy(&library.stdout).trim(),
-            )
-            .env("FAKETIME_TIMESTAMP_FILE", &self.0)
-            .env("FAKETIME_NO_CACHE", "1")
-            .env("DONT_FAKE_MONOTONIC", "1");
+        [
+            ("LD_PRELOAD", LIBRARY),
+            ("FAKETIME_TIMESTAMP_FILE", self.0.to_str().unwrap()),
+            ("FAKETIME_NO_CACHE", "1"),
+            ("DONT_FAKE_MONOTONIC", "1"),
+        ]
     }
 }

@@ -8,7 +8,7 @@ use std::process::Stdio;
 use nix::pty::OpenptyResult;
 use nix::sys::termios::{LocalFlags, tcgetattr};
 use testkit::pseudo_terminal::terminal;
-use testkit::{Finished, Lan, Process, Studio, named, require, wait_until};
+use testkit::{FakeClock, Finished, Lan, Process, Studio, named, now_ns, require, wait_until};
 
 use super::{http, listener, run_under, said_after, sender, text};
 
@@ -292,16 +292,20 @@ fn guests_of_a_locked_station_can_view_and_add_but_not_act_as_nodes() {
 
 #[test]
 fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
-    const IN_1970: [&str; 3] = ["DONT_FAKE_MONOTONIC=1", "faketime", "1970-01-02"];
-    require("faketime");
     let lan = Lan::new(2);
+    let to_january_2_s = 86_400 - now_ns() / 1_000_000_000;
+    let clock = FakeClock::new(lan.dir.join("clock"), to_january_2_s);
+    let variables = clock
+        .variables()
+        .map(|(name, value)| format!("{name}={value}"));
+    let in_1970 = variables.each_ref().map(String::as_str);
     lan.lock();
     let sender = sender(&lan, 0, "song", "");
     std::thread::scope(|scope| {
-        let room = scope.spawn(|| run_under(&lan, 1, &IN_1970, "listen -o null --once --events -"));
+        let room = scope.spawn(|| run_under(&lan, 1, &in_1970, "listen -o null --once --events -"));
         sender.wait_event("safe");
         let examined = text(lan.run(0, "doctor -o null --duration 2s"));
-        run_under(&lan, 1, &IN_1970, "stop").exits(0);
+        run_under(&lan, 1, &in_1970, "stop").exits(0);
         let heard = room
             .join()
             .unwrap()
@@ -314,7 +318,7 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
         );
     });
     assert!(
-        text(run_under(&lan, 1, &IN_1970, "doctor -o null --duration 2s").exits(1))
+        text(run_under(&lan, 1, &in_1970, "doctor -o null --duration 2s").exits(1))
             .contains("PROBLEM  the clock says 1970")
     );
 }
