@@ -66,8 +66,7 @@ impl World {
             Fault::Pause(host, us) => {
                 let machine = &mut self.hosts[*host];
                 // A stall is time that passes on the host's clock, so it begins when a freeze has ended.
-                let frozen = machine.not_before.since(machine.clock.local(self.now_us));
-                let begins_us = self.now_us + frozen.as_micros() as u64;
+                let begins_us = machine.thaws_at(self.now_us);
                 machine.paused_until = machine.paused_until.max(begins_us + us);
                 let until = machine.paused_until;
                 self.disturbed_at = self.disturbed_at.max(until);
@@ -78,9 +77,10 @@ impl World {
             }
             Fault::Freeze(host, us) => {
                 let machine = &mut self.hosts[*host];
-                machine.not_before = machine.clock.local(self.now_us);
+                let begins_us = machine.thaws_at(self.now_us);
+                machine.not_before = machine.not_before.max(machine.clock.local(self.now_us));
                 machine.clock.offset_us -= *us as i64;
-                machine.paused_until = machine.paused_until.max(self.now_us + us);
+                machine.paused_until = machine.paused_until.max(begins_us + us);
                 let until = machine.paused_until;
                 machine.watch.disturbed_at = Some(until);
                 self.disturbed_at = self.disturbed_at.max(until);

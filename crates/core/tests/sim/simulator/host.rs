@@ -265,6 +265,11 @@ impl Host {
         self.up && now_us >= self.paused_until
     }
 
+    /// When the host's clock runs again after a freeze; `now_us` if it is running.
+    pub(crate) fn thaws_at(&self, now_us: u64) -> u64 {
+        now_us + self.not_before.since(self.clock.local(now_us)).as_micros() as u64
+    }
+
     /// Converts a packet to the datagram that the host's socket would return.
     pub(crate) fn datagram<'a>(&self, packet: &'a Packet) -> Datagram<'a> {
         Datagram {
