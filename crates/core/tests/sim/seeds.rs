@@ -280,6 +280,8 @@ fn regression_seeds_break_no_invariant() {
     let other_clock = run(1_799_076_455_049);
     // A leader stalls while its clock is frozen.
     let stalls_frozen = run(1_799_080_000_963);
+    // A leader whose clock has lost time steps down, and must not report afterwards that its successors' clocks have jumped.
+    let false_witness = run(1_799_086_109_430);
     let others = [
         lost_song,
         rejoins,
@@ -288,6 +290,7 @@ fn regression_seeds_break_no_invariant() {
         has_left,
         other_clock,
         stalls_frozen,
+        false_witness,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;

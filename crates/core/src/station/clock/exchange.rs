@@ -162,7 +162,7 @@ impl Clock {
                 .peers()
                 .any(|(_, peer)| peer.readiness.standby && peer.readiness.eligible);
         if doubted && self.has_jumped(JUMP_PROBES) {
-            self.sync = Sync::default();
+            self.discard_estimate();
             return Ok(ProbeOutcome::Resign);
         }
         Ok(ProbeOutcome::Answer(Time {
@@ -192,6 +192,12 @@ impl Clock {
         was_requested
             .then_some(())
             .ok_or(Rejection::UnrequestedTime)
+    }
+
+    /// Discards the estimate, because this leader's clock has proved wrong. Otherwise the node would report that its successor's clock has
+    /// jumped, and could be elected again with the wrong time.
+    pub(in crate::station) fn discard_estimate(&mut self) {
+        self.sync = Sync::default();
     }
 
     /// Freezes the estimate and returns the clock to lead with, if it is accurate enough.

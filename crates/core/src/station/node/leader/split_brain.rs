@@ -191,6 +191,7 @@ impl Leader {
                 && ctx.now.since(at) <= FRAME * (SECOND_COVER_FRAMES + 1) as u32
         });
         if again {
+            ctx.session.clock.discard_estimate();
             return Break(Transition::step_down(self.term, "its clock has lost time"));
         }
         // Record the frames that others have sent in this leader's place. Packets of a lower term do not count.
