@@ -319,6 +319,25 @@ fn trace_3_a_leader_behind_its_coverers() {
     assert_eq!(world.counts.get(&Counter::Claims), None);
 }
 
+/// A standby's virtual machine is paused when the leader dies. It wakes beside a solo room, and either of them may win the election.
+#[test]
+fn standby_that_was_frozen_does_not_set_a_solo_room_back() {
+    for frozen_ms in [1_300, 6_000] {
+        let mut wins = 0;
+        for seed in 0..2 {
+            let mut world = station(seed, 2);
+            world.strike(&Fault::Freeze(1, frozen_ms * MS));
+            world.fault_in(100 * MS, Fault::Crash(0));
+            world.run_for((frozen_ms + 1_000) * MS);
+            assert_eq!(world.counts.get(&Counter::Solos), Some(&1));
+            wins += usize::from(world.leaders() == [1]);
+            let mut world = finish(world, 14 * SECOND);
+            assert_eq!(world.concealed(2), 0, "{}", world.told());
+        }
+        assert!(wins > 0, "{frozen_ms} ms: the standby never led");
+    }
+}
+
 /// A node whose cable was unplugged continues alone, and gives way when it returns.
 #[test]
 fn trace_4_a_lone_node_returns() {

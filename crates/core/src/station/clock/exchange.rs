@@ -194,8 +194,8 @@ impl Clock {
             .ok_or(Rejection::UnrequestedTime)
     }
 
-    /// Discards the estimate, because this leader's clock has proved wrong. Otherwise the node would report that its successor's clock has
-    /// jumped, and could be elected again with the wrong time.
+    /// Discards the estimate when a leader steps down because of its clock. The node then learns its successor's clock, instead of reporting
+    /// that it has jumped.
     pub(in crate::station) fn discard_estimate(&mut self) {
         self.sync = Sync::default();
     }

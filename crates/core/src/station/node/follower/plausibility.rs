@@ -53,6 +53,19 @@ impl Follower {
         self.plausibility.handle_frame(index, due, arrived).is_err()
     }
 
+    /// Advances the arrival grid if the leader is silent, and two solo frames in a row arrive long before they are due.
+    ///
+    /// Most likely this node's clock has stood still, as in a paused virtual machine. If it led with that clock, the solo room would jump
+    /// back. Covers do not count, or an heir whose clock is ahead would make the others cover too.
+    pub(super) fn recover_lost_time(&mut self, index: FrameIndex, slot: Slot, arrived: Instant) {
+        if self.is_leader_silent(arrived)
+            && self.frame_arrivals.is_ahead(slot.due_us(), arrived, EARLY)
+            && !self.is_early(index, slot, arrived)
+        {
+            self.frame_arrivals.handle_arrival(slot, arrived);
+        }
+    }
+
     /// True if a cover is known to arrive long before it is due.
     pub(super) fn is_cover_early(
         &self,

@@ -75,6 +75,13 @@ impl Follower {
         let cover = element.flags.has(Flags::COVER);
         let by_term = compare((self.term, self.named_plan()), element.term, element.plan);
         let stands_in = solo || cover;
+        // This precedes the checks, which reject every frame after a freeze.
+        if solo
+            && element.term >= self.term.short()
+            && let Some(slot) = self.slot_of(ctx, packet, index)
+        {
+            self.recover_lost_time(index, slot, arrived);
+        }
         if !self.is_plausible_index(ctx, index, HORIZONS, arrived)
             || stands_in && self.is_cover_early(ctx, index, arrived)
         {
@@ -126,12 +133,7 @@ impl Follower {
         arrived: Instant,
     ) -> Verdict {
         let element = packet.element;
-        let idle = self.idle_frames;
-        let slot = ctx
-            .session
-            .numbering
-            .slot(Slot(index.0 + idle), packet.timestamp)
-            .filter(|slot| slot.0 < index.0 + idle + (1 << 20));
+        let slot = self.slot_of(ctx, packet, index);
         let digest = ctx.session.plan.digest();
         if slot.is_some_and(|slot| self.is_early(index, slot, arrived)) {
             ctx.refuse(Rejection::Frame, None);
@@ -153,6 +155,20 @@ impl Follower {
         }
         self.sign_of_life(ctx, arrived);
         Verdict::Followed
+    }
+
+    /// The slot that a packet's timestamp names.
+    fn slot_of(
+        &self,
+        ctx: &NodeContext,
+        packet: &MediaPacket<'_>,
+        index: FrameIndex,
+    ) -> Option<Slot> {
+        let expected = index.0 + self.idle_frames;
+        ctx.session
+            .numbering
+            .slot(Slot(expected), packet.timestamp)
+            .filter(|slot| slot.0 < expected + (1 << 20))
     }
 
     /// Handles a heartbeat of this station. Returns true if it is the followed leader's newest.

@@ -58,7 +58,7 @@ impl Follower {
             std::cmp::Ordering::Less | std::cmp::Ordering::Equal => return Relation::Followed,
             std::cmp::Ordering::Greater => {}
         }
-        let silent = arrived.since(self.heard_at) > self.silent_after(arrived);
+        let silent = self.is_leader_silent(arrived);
         let idle = self.is_idle && arrived.since(self.heard_at) <= CLAIM_AFTER_IDLE;
         // The loser of a contest may still be heard after the winner has raised its term.
         let is_superseded = self
@@ -95,10 +95,10 @@ impl Follower {
         }
     }
 
-    /// The time after which the leader counts as silent. It is longer while its packets arrive in bursts, as from an access point.
-    fn silent_after(&self, now: Instant) -> Duration {
+    /// Whether the leader counts as silent. That takes longer while its packets arrive in bursts, as from an access point.
+    pub(super) fn is_leader_silent(&self, now: Instant) -> bool {
         let usual = self.last_pause.filter(|(at, _)| now.since(*at) < USUAL_FOR);
-        usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
+        now.since(self.heard_at) > usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
     }
 
     /// Starts to follow a higher term.

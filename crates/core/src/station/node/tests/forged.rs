@@ -401,6 +401,24 @@ fn frames_of_the_future_do_not_move_what_comes_next() {
 }
 
 #[test]
+fn early_solo_frames_are_believed_only_in_a_current_term_whose_leader_is_silent() {
+    // The leader's silence, the solo node's term counter, and how many of its three frames are rejected.
+    for (silent_ms, counter, rejected) in [(0, 2, 3), (100, 0, 3), (100, 2, 1)] {
+        let mut pair = Pair::new();
+        pair.heir.now += Duration::from_millis(silent_ms);
+        for ahead in 50..53 {
+            pair.forge_media(ahead, highest(counter), Flags::SOLO);
+            pair.heir.now += FRAME / 2;
+        }
+        assert_eq!(
+            pair.rejected("frame_too_early"),
+            rejected,
+            "{silent_ms} ms, term {counter}"
+        );
+    }
+}
+
+#[test]
 fn new_leaders_first_heartbeat_is_rejected_if_too_far_ahead() {
     let ms = Duration::from_millis;
     // The leader falls silent, and another node claims to lead.
