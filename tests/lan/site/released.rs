@@ -156,6 +156,8 @@ fn mixed_site_plays_from_the_libraries_of_both_releases() {
         site.run(host, &format!("add --now --find {title}"));
         for room in &site.rooms {
             room.wait_event_that("track", |track| track["title"] == title);
+            // The first song can begin before the room's first statistics.
+            room.wait_event("stats");
             let before = room.last_stat("received");
             wait_until("a second of it", || {
                 room.last_stat("received") > before + 50
