@@ -401,19 +401,24 @@ fn frames_of_the_future_do_not_move_what_comes_next() {
 }
 
 #[test]
-fn early_solo_frames_are_believed_only_in_a_current_term_whose_leader_is_silent() {
-    // The leader's silence, the solo node's term counter, and how many of its three frames are rejected.
-    for (silent_ms, counter, rejected) in [(0, 2, 3), (100, 0, 3), (100, 2, 1)] {
+fn early_solo_frames_are_accepted_only_in_a_current_term_whose_leader_is_silent() {
+    // The kind of frame, the leader's silence, the frames' term counter, and how many of the three frames are rejected.
+    for (flags, silent_ms, counter, rejected) in [
+        (Flags::SOLO, 100, 2, 1),
+        (Flags::SOLO, 0, 2, 3),
+        (Flags::SOLO, 100, 0, 3),
+        (Flags::COVER, 100, 2, 3),
+    ] {
         let mut pair = Pair::new();
         pair.heir.now += Duration::from_millis(silent_ms);
         for ahead in 50..53 {
-            pair.forge_media(ahead, highest(counter), Flags::SOLO);
+            pair.forge_media(ahead, highest(counter), flags);
             pair.heir.now += FRAME / 2;
         }
         assert_eq!(
             pair.rejected("frame_too_early"),
             rejected,
-            "{silent_ms} ms, term {counter}"
+            "{flags:?}, {silent_ms} ms, term {counter}"
         );
     }
 }
