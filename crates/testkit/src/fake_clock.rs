@@ -43,7 +43,7 @@ impl FakeClock {
     /// The environment variables with which a process sees this clock.
     #[track_caller]
     pub fn variables(&self) -> [(&str, &str); 4] {
-        // The program's package brings the library.
+        // The library is not on the PATH, but it is installed with the program.
         require("faketime");
         [
             ("LD_PRELOAD", LIBRARY),

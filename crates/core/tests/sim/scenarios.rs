@@ -321,7 +321,7 @@ fn trace_3_a_leader_behind_its_coverers() {
 
 /// A standby's virtual machine is paused when the leader dies. It wakes beside a solo room, and either of them may win the election.
 #[test]
-fn standby_that_was_frozen_does_not_set_a_solo_room_back() {
+fn solo_room_does_not_jump_back_when_a_frozen_standby_wakes() {
     for frozen_ms in [1_300, 6_000] {
         let mut wins = 0;
         for seed in 0..2 {

@@ -195,7 +195,7 @@ impl Clock {
     }
 
     /// Discards the estimate when a leader steps down because of its clock. The node then learns its successor's clock, instead of reporting
-    /// that it has jumped.
+    /// that the successor's clock has jumped.
     pub(in crate::station) fn discard_estimate(&mut self) {
         self.sync = Sync::default();
     }

@@ -56,7 +56,7 @@ impl Follower {
     /// Advances the arrival grid if the leader is silent, and two solo frames in a row arrive long before they are due.
     ///
     /// Most likely this node's clock has stood still, as in a paused virtual machine. If it led with that clock, the solo room would jump
-    /// back. Covers do not count, or an heir whose clock is ahead would make the others cover too.
+    /// back. Covers must not advance the grid, because an heir whose clock is ahead would then make the other heirs cover too.
     pub(super) fn recover_lost_time(&mut self, index: FrameIndex, slot: Slot, arrived: Instant) {
         if self.is_leader_silent(arrived)
             && self.frame_arrivals.is_ahead(slot.due_us(), arrived, EARLY)

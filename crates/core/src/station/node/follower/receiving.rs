@@ -75,7 +75,7 @@ impl Follower {
         let cover = element.flags.has(Flags::COVER);
         let by_term = compare((self.term, self.named_plan()), element.term, element.plan);
         let stands_in = solo || cover;
-        // This precedes the checks, which reject every frame after a freeze.
+        // Correct the grid first. If this node's clock has stood still, the checks below would reject every solo frame as too early.
         if solo
             && element.term >= self.term.short()
             && let Some(slot) = self.slot_of(ctx, packet, index)
@@ -157,7 +157,7 @@ impl Follower {
         Verdict::Followed
     }
 
-    /// The slot that a packet's timestamp names.
+    /// The slot that a packet's timestamp names; `None` if the timestamp is invalid, or implies a pause of over 5.8 hours (2²⁰ slots).
     fn slot_of(
         &self,
         ctx: &NodeContext,

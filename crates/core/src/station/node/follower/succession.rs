@@ -95,7 +95,7 @@ impl Follower {
         }
     }
 
-    /// Whether the leader counts as silent. That takes longer while its packets arrive in bursts, as from an access point.
+    /// Whether the leader counts as silent. The timeout is longer while its packets arrive in bursts, as from an access point.
     pub(super) fn is_leader_silent(&self, now: Instant) -> bool {
         let usual = self.last_pause.filter(|(at, _)| now.since(*at) < USUAL_FOR);
         now.since(self.heard_at) > usual.map_or(SILENT_AFTER, |(_, pause)| pause + FRAME)
