@@ -16,7 +16,9 @@ use lanradio::media::track_encoder::TrackEncoder;
 use lanradio::playout::player::BufferChoice;
 use lanradio::time::Instant;
 use lanradio::wire::control::Message;
-use lanradio::wire::election::{Ask, Reply, Standing};
+use lanradio::wire::election::{
+    TakeoverReadiness as Standing, VoteRequest as Ask, VoteResponse as Reply,
+};
 use lanradio::wire::ids::{Numbering, ShortTerm};
 use lanradio::wire::media::{Flags, MediaPacket};
 use lanradio::wire::{FrameIndex, PlanDigest, Slot, StationId, TrackId};

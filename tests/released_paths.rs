@@ -121,7 +121,6 @@ use lanradio::app::doctor::devices::run as _;
 use lanradio::media::library::WholeTrack as _;
 use lanradio::media::picture::MAX_PICTURE_BYTES as _;
 use lanradio::media::source::{Description as _, SourceError as _, Survey as _, Tags as _};
-use lanradio::wire::election::{Ask as _, Reply as _, Standing as _};
 use lanradio::wire::mdns::{
     Message as _, PORT as _, Query as _, Request as _, Response as _, UniqueName as _,
 };

@@ -665,6 +665,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
             priority: i16::from(standing) * 100,
             age_s: u32::MAX,
             http_port: 80,
+            by_unicast: false,
         },
         held_to: (standing % 16 >= 8).then_some(lanradio_wire::TrackId([standing; 16])),
     })

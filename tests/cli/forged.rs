@@ -68,6 +68,7 @@ fn hello(station: StationId, id: u64) -> Message {
             priority: i16::MAX,
             age_s: u32::MAX,
             http_port: 0,
+            by_unicast: false,
         },
         held_to: None,
     })

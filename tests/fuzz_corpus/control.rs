@@ -254,7 +254,7 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
         Message::Forwarded(Forwarded {
             datagrams: vec![(
                 ([10, 0, 0, 2], 5_010).into(),
-                Message::Goodbye(Goodbye { node }).to_bytes(),
+                Message::Goodbye(Goodbye { node }).to_bytes().into(),
             )],
         })
         .to_bytes(),

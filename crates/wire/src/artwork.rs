@@ -8,6 +8,7 @@ use std::num::NonZeroU16;
 use std::ops::Range;
 use std::slice::Chunks;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::apart::{LAP, LAP_FRAMES};
@@ -27,10 +28,12 @@ const _: () = assert!(
 );
 
 /// A reference to a song's artwork: its id and its number of packets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct ArtworkRef {
     /// The id under which its packets are stored, which is the first half of the picture's BLAKE3 hash.
+    #[n(0)]
     pub id: TrackId,
+    #[n(1)]
     packets: NonZeroU16,
 }
 

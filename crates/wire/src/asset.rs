@@ -3,6 +3,7 @@
 //! The released node API addresses everything as a track id and a frame number. Joints and artwork therefore travel under reserved frame
 //! numbers, and joints under the inverted id of their track. The rest of the program uses [`Asset`] and counts packets from 0.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::TrackId;
@@ -10,24 +11,36 @@ use crate::apart::{BEGINNING, ENDING, LAP, pieces_of};
 use crate::artwork::ARTWORK;
 
 /// A sequence of packets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(flat)]
 pub enum Asset {
     /// One encoding of a song or an announcement.
-    Audio(TrackId),
+    #[n(0)]
+    Audio(#[n(0)] TrackId),
     /// A few extra frames of that encoding; see [`apart`](crate::apart).
-    Joint(TrackId, Joint),
+    #[n(1)]
+    Joint(#[n(0)] TrackId, #[n(1)] Joint),
     /// A picture, named by its hash.
-    Artwork(TrackId),
+    #[n(2)]
+    Artwork(#[n(0)] TrackId),
 }
 
 /// The frames that let an encoding play without the neighbour that it was encoded with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(index_only)]
 pub enum Joint {
     /// Follows the last frame.
+    #[n(0)]
     Ending,
     /// Replaces the first frames.
+    #[n(1)]
     Beginning,
     /// Follows the last song of a loop, and replaces the first frames of the loop's first song.
+    #[n(2)]
     Lap,
 }
 

@@ -3,46 +3,58 @@
 //! A command is sent to the leader by unicast, and repeated until the leader answers. Its number identifies it, so it is executed once even
 //! if the leader changes. It refers to songs by track id rather than by position, so concurrent edits do not hit the wrong song.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::ids::{FrameIndex, NodeId, StationId, Term, TrackId};
 
 /// A request to change the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Command {
     /// The station whose queue is to change.
+    #[n(0)]
     pub station: StationId,
     /// The requesting node.
+    #[n(1)]
     pub node: NodeId,
     /// A random number that identifies this command.
+    #[n(2)]
     pub number: u64,
     /// The requested change.
+    #[n(3)]
     pub change: Change,
 }
 
 /// The answer to a command. It is sent once another node could take over with the changed queue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Done {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The number of the command that this answers.
+    #[n(1)]
     pub number: u64,
     /// The command's result.
+    #[n(2)]
     pub outcome: Outcome,
 }
 
 /// Tells all listeners to mute a range of frames, because something else is to play. A skip is thus audible at once, although the frames of
 /// the new plan have not reached the loudspeakers yet. The leader sends it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Hush {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The term of the leader that sends it.
+    #[n(1)]
     pub term: Term,
     /// The first frame to mute.
+    #[n(2)]
     pub from: FrameIndex,
     /// One past the last frame to mute.
+    #[n(3)]
     pub until: FrameIndex,
 }
 
@@ -50,91 +62,124 @@ pub struct Hush {
 pub type Outcome = Result<(), Refusal>;
 
 /// A change to the queue or its playback. Frames last 20 ms.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Change {
     /// Skip to the next song. If a track is given, skip only while that track is playing.
-    Next(Option<TrackId>),
+    #[n(0)]
+    Next(#[n(0)] Option<TrackId>),
     /// Go back to the song before the current one.
+    #[n(1)]
     Previous,
     /// Play this song now.
-    Play(TrackId),
+    #[n(2)]
+    Play(#[n(0)] TrackId),
     /// Seek to this frame of the current song.
-    Seek(u64),
+    #[n(3)]
+    Seek(#[n(0)] u64),
     /// Seek by this many frames from the current position; backwards if negative.
-    SeekBy(i64),
+    #[n(4)]
+    SeekBy(#[n(0)] i64),
     /// Pause until somebody resumes.
+    #[n(5)]
     Pause,
     /// Resume after a pause.
+    #[n(6)]
     Resume,
     /// Pause if playing, and resume if paused.
+    #[n(7)]
     Toggle,
     /// Remove this song.
-    Remove(TrackId),
+    #[n(8)]
+    Remove(#[n(0)] TrackId),
     /// Move a song before another one, or to the end.
+    #[n(9)]
     Move {
         /// The song to move.
+        #[n(0)]
         song: TrackId,
         /// The song that is to follow it; `None` moves it to the end.
+        #[n(1)]
         before: Option<TrackId>,
     },
     /// Remove all upcoming songs.
+    #[n(10)]
     Clear,
     /// Shuffle the upcoming songs.
+    #[n(11)]
     Shuffle,
     /// Set the repeat mode.
-    Repeat(Repeat),
+    #[n(12)]
+    Repeat(#[n(0)] Repeat),
     /// Play an announcement over the music. The command is sent again to supply a length that was unknown at first.
+    #[n(13)]
     Announce {
         /// The announcement's track.
+        #[n(0)]
         voice: TrackId,
         /// The node that holds the track.
+        #[n(1)]
         owner: NodeId,
         /// Its length; `None` while it is still growing.
+        #[n(2)]
         frames: Option<u64>,
     },
 }
 
 /// The repeat mode.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Repeat {
     /// Repeat nothing.
     #[default]
+    #[n(0)]
     Off,
     /// Repeat the queue from its beginning.
+    #[n(1)]
     All,
     /// Repeat the current song.
+    #[n(2)]
     One,
 }
 
 /// The reason why a command was refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Refusal {
     /// The command needs a current song, and there is none.
     #[error("nothing is playing")]
+    #[n(0)]
     NothingPlays,
     /// The song has been played, or somebody else has removed it.
     #[error("this song is not in the queue any more")]
+    #[n(1)]
     NoSuchSong,
     /// The song is still listed, but no node holds its frames.
     #[error(
         "no computer has a copy of this song; restart its sender if that is gone, or else add the song again"
     )]
+    #[n(2)]
     NotHeld,
     /// The addressed computer is not playing through a loudspeaker.
     #[error("that computer is not a listening room; `lanradio volume` lists the rooms")]
+    #[n(3)]
     NoRoom,
     /// There is no leader, or the leader does not answer.
     #[error("the station did not respond; try again")]
+    #[n(4)]
     NoAnswer,
     /// The cache cannot hold the song up to that position. Releases up to 0.1.3 refuse anything 15 minutes beyond what is encoded.
     #[error(
         "the sender cannot encode that far ahead; seek in smaller steps, or update it and give it a larger --cache"
     )]
+    #[n(5)]
     NotReady,
     /// Live sound is on air, and takes precedence over the queue.
     #[error("live sound is on air; skip it first (lanradio next)")]
+    #[n(6)]
     Live,
     /// The queue of announcements is full.
     #[error("too many announcements are waiting; try again after one has played")]
+    #[n(7)]
     TooManyVoices,
 }

@@ -1,11 +1,12 @@
 //! Messages on the control port.
 //!
-//! A datagram is a version byte followed by one postcard enum, at most [`MAX_BYTES`] in all. Unknown versions and variants are counted and
+//! A datagram is a version byte followed by one message in [CBOR](super::cbor), at most [`MAX_BYTES`] in all. Unknown versions and variants are counted and
 //! dropped, so that a newer node on the same network cannot disturb an older one.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 use thiserror::Error;
 
+use super::cbor;
 use super::command::{Change, Command, Done, Hush};
 use super::election::{
     Confirm, LeadRequest, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest,
@@ -32,129 +33,183 @@ pub const MAX_NAME_BYTES: usize = 64;
 pub const MAX_TEXT_BYTES: usize = 128;
 
 /// A control message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Message {
     /// The leader's heartbeat. It is multicast every 100 ms, and sent by unicast in answer to a hello.
-    Heartbeat(Box<Heartbeat>),
+    #[n(0)]
+    Heartbeat(#[n(0)] Box<Heartbeat>),
     /// A node announces itself, and asks which station is on air.
-    Hello(Hello),
+    #[n(1)]
+    Hello(#[n(0)] Hello),
     /// An heir confirms that it hears its leader.
-    Confirm(Confirm),
+    #[n(2)]
+    Confirm(#[n(0)] Confirm),
     /// A candidate asks for votes.
-    Ask(VoteRequest),
+    #[n(3)]
+    Ask(#[n(0)] VoteRequest),
     /// A voter answers.
-    Reply(VoteResponse),
+    #[n(4)]
+    Reply(#[n(0)] VoteResponse),
     /// Tells a leader that its term is over.
-    Stale(Stale),
+    #[n(5)]
+    Stale(#[n(0)] Stale),
     /// A request for missed frames.
-    Nack(Nack),
+    #[n(6)]
+    Nack(#[n(0)] Nack),
     /// A frame that is resent in answer to a NACK.
-    Repair(Repair),
+    #[n(7)]
+    Repair(#[n(0)] Repair),
     /// A node's health report, to the leader.
-    Report(Box<NodeReport>),
+    #[n(8)]
+    Report(#[n(0)] Box<NodeReport>),
     /// A clock probe, to the leader.
-    Probe(Probe),
+    #[n(9)]
+    Probe(#[n(0)] Probe),
     /// The answer to a clock probe.
-    Time(Time),
+    #[n(10)]
+    Time(#[n(0)] Time),
     /// A request to change the queue, to the leader.
-    Command(Command),
+    #[n(11)]
+    Command(#[n(0)] Command),
     /// The result of a command.
-    Done(Done),
+    #[n(12)]
+    Done(#[n(0)] Done),
     /// Tells listeners to mute a range of frames.
-    Hush(Hush),
+    #[n(13)]
+    Hush(#[n(0)] Hush),
     /// A request to change the volume, to a room's node.
-    SetVolume(SetVolume),
+    #[n(14)]
+    SetVolume(#[n(0)] SetVolume),
     /// A room reports its volume.
-    Loudness(Loudness),
+    #[n(15)]
+    Loudness(#[n(0)] Loudness),
     /// Tells the owner of some tracks how many of them the sender holds.
-    Held(Held),
+    #[n(16)]
+    Held(#[n(0)] Held),
     /// The sender is leaving on purpose.
-    Goodbye(Goodbye),
+    #[n(17)]
+    Goodbye(#[n(0)] Goodbye),
     /// The leader lists the listeners that are missing.
-    Missing(Missing),
+    #[n(18)]
+    Missing(#[n(0)] Missing),
     /// A reachability test.
-    Ping(Ping),
+    #[n(19)]
+    Ping(#[n(0)] Ping),
     /// The answer to a ping.
-    Pong(Pong),
+    #[n(20)]
+    Pong(#[n(0)] Pong),
     /// A request to take over as leader.
-    Lead(LeadRequest),
+    #[n(21)]
+    Lead(#[n(0)] LeadRequest),
     /// The sender is relaying the station to a server.
-    Relaying(Relaying),
+    #[n(22)]
+    Relaying(#[n(0)] Relaying),
     /// A request for delivery by unicast.
-    Subscribe(Subscribe),
+    #[n(23)]
+    Subscribe(#[n(0)] Subscribe),
     /// The answer to a subscription request.
-    Subscription(Subscription),
+    #[n(24)]
+    Subscription(#[n(0)] Subscription),
     /// A media packet, sent to a subscriber.
-    Frame(Repair),
+    #[n(25)]
+    Frame(#[n(0)] Repair),
     /// Group messages of other nodes, passed on by the leader.
-    Forwarded(Forwarded),
+    #[n(26)]
+    Forwarded(#[n(0)] Forwarded),
     /// A listener's count of cuts, to the leader.
-    Cuts(Cuts),
+    #[n(27)]
+    Cuts(#[n(0)] Cuts),
 }
 
 /// How far a node has copied one owner's tracks. It is sent when that is further than the node's hello reports for all tracks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Held {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The node that holds the tracks.
+    #[n(1)]
     pub node: NodeId,
     /// The node holds all of the owner's tracks in the playlist, up to and including this one.
+    #[n(2)]
     pub to: TrackId,
 }
 
 /// A leader's periodic sign of life, with everything that a joining node needs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Heartbeat {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The leader's term.
+    #[n(1)]
     pub term: Term,
     /// Rises with every heartbeat of the term. A heartbeat older than the newest one seen is ignored.
+    #[n(2)]
     pub number: u64,
     /// When it was sent, in microseconds on the station clock.
+    #[n(3)]
     pub sent_at_us: u64,
     /// The station was founded less than 2 s ago, so it yields to an older one.
+    #[n(4)]
     pub young: bool,
     /// Whether the station is playing, idle or over.
+    #[n(5)]
     pub state: State,
     /// The next frame that the leader will send.
+    #[n(6)]
     pub next: FrameIndex,
     /// The station's playout buffer in milliseconds.
+    #[n(7)]
     pub buffer_ms: u32,
     /// The digest of the current plan.
+    #[n(8)]
     pub plan: PlanDigest,
     /// The current or most recent run; `None` before the first.
+    #[n(9)]
     pub run: Option<RunInfo>,
     /// The track that `next` belongs to, and the one after it as soon as it is planned.
+    #[n(10)]
     pub tracks: [Option<TrackInfo>; 2],
     /// The leader's name.
+    #[n(11)]
     pub name: String,
     /// Information for the nodes that may take over.
+    #[n(12)]
     pub succession: Succession,
 }
 
 /// What a station is doing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum State {
     /// Frames are on air.
+    #[n(0)]
     Playing,
     /// The station is waiting for its source, and frame indices do not advance.
+    #[n(1)]
     Idle,
     /// The programme is over. The station ends with it, unless somebody starts another one.
-    Over(EndReason),
+    #[n(2)]
+    Over(#[n(0)] EndReason),
 }
 
 /// Why a programme is over.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum EndReason {
     /// It was played to its end.
+    #[n(0)]
     Ended,
     /// Somebody stopped it.
+    #[n(1)]
     Stopped,
     /// The leader left and nobody could take over.
+    #[n(2)]
     Left,
     /// Its source is gone, and everything that had been copied from it has been played.
+    #[n(3)]
     SourceLost,
 }
 
@@ -171,53 +226,60 @@ impl EndReason {
 }
 
 /// A stretch of frames without a pause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize,
+)]
 pub struct RunInfo {
     /// Its first frame.
+    #[n(0)]
     pub first: FrameIndex,
     /// When that frame is due.
+    #[n(1)]
     pub starts_at: Slot,
     /// One past its last frame, as soon as that is known.
+    #[n(2)]
     pub end: Option<FrameIndex>,
 }
 
 /// A track on the timeline.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct TrackInfo {
     /// The index of its first frame.
+    #[n(0)]
     pub first: FrameIndex,
     /// Its length, as soon as that is known.
+    #[n(1)]
     pub frames: Option<u64>,
     /// Its title, or the file's name if it has none.
+    #[n(2)]
     pub title: String,
     /// Its artist, which may be empty.
+    #[n(3)]
     pub artist: String,
 }
 
 /// Announces a node, and asks which station is on air. If the node follows no station, a leader answers with a unicast heartbeat.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Hello {
     /// The sending node.
+    #[n(0)]
     pub node: NodeId,
     /// Its name.
+    #[n(1)]
     pub name: String,
-    /// Without a `station`, the node will found one if nobody answers; among founders that hear each other, the lowest id goes first.
-    /// With a `station`, this is a legacy leader's call for hellos, both to the group and by unicast. Current nodes ignore that call.
+    /// It will found a station if nobody answers. Among founders that hear each other, the lowest id goes first.
+    #[n(2)]
     pub founding: bool,
     /// The station that it follows.
+    #[n(3)]
     pub station: Option<StationId>,
     /// The node's readiness to take over.
+    #[n(4)]
     pub standing: TakeoverReadiness,
     /// The last track of the playlist up to which the node holds everything still to be played; `None` if it lacks even the first. Nodes
     /// copy in play order, so one id describes a playlist of any length, even to a node whose own list has been pruned or has grown.
+    #[n(5)]
     pub held_to: Option<TrackId>,
-}
-
-impl Hello {
-    /// Whether this is a leader's request for hellos. A founder has no station yet, so the two meanings share one bit on the wire.
-    pub fn is_call(&self) -> bool {
-        self.founding && self.station.is_some()
-    }
 }
 
 /// The reason why a datagram on the control port was rejected.
@@ -275,18 +337,15 @@ impl Message {
         if datagram.len() > MAX_REPAIR_BYTES {
             return Err(ControlError::TooLong(datagram.len()));
         }
-        let malformed = |_| ControlError::Malformed(datagram.len());
-        let (variant, _) = postcard::take_from_bytes::<u32>(body).map_err(malformed)?;
+        let malformed = || ControlError::Malformed(datagram.len());
+        let variant = cbor::message_number(body).ok_or_else(malformed)?;
         if variant >= Message::VARIANTS {
             return Err(ControlError::Unknown(variant));
         }
         if datagram.len() > MAX_BYTES && !Message::WITH_MEDIA.contains(&variant) {
             return Err(ControlError::TooLong(datagram.len()));
         }
-        let (message, rest) = postcard::take_from_bytes::<Message>(body).map_err(malformed)?;
-        if !rest.is_empty() {
-            return Err(ControlError::Malformed(datagram.len()));
-        }
+        let message: Message = cbor::decode(body).ok_or_else(malformed)?;
         // Accept only half the range, which leaves headroom for a node that counts on from a received value.
         message.check(FrameIndex::LIMIT / 2)?;
         Ok(message)
@@ -295,7 +354,7 @@ impl Message {
     /// Encodes the message as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         debug_assert_eq!(self.check(FrameIndex::LIMIT), Ok(()));
-        postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
+        cbor::encode(self, vec![VERSION])
     }
 
     /// Checks that every field is in range. Frame indices and slots must be below `limit`.
@@ -427,7 +486,7 @@ mod tests {
 
     /// Serialises a message without validating it, since `to_bytes` would not build an invalid one.
     fn unchecked(message: &Message) -> Vec<u8> {
-        postcard::to_extend(message, vec![VERSION]).unwrap()
+        cbor::encode(message, vec![VERSION])
     }
 
     fn beat_with(change: impl FnOnce(&mut Heartbeat)) -> Vec<u8> {
@@ -488,6 +547,17 @@ mod tests {
     }
 
     #[test]
+    fn fields_of_a_later_release_are_skipped() {
+        let known = Message::Goodbye(Goodbye { node: NodeId(7) });
+        // Message 17, whose body has a text and a nested array after its one known field.
+        let later = (17, (7, "reason", [[1, 2], [3, 4]]));
+        assert_eq!(
+            Message::parse(&cbor::encode(&later, vec![VERSION])),
+            Ok(known)
+        );
+    }
+
+    #[test]
     fn each_kind_of_invalid_input_has_its_own_error() {
         let good = unchecked(&Message::Heartbeat(Box::new(heartbeat())));
         assert!(Message::parse(&good).is_ok());
@@ -518,10 +588,14 @@ mod tests {
                 [good.clone(), vec![0; MAX_BYTES]].concat(),
                 ControlError::TooLong(good.len() + MAX_BYTES),
             ),
-            ("variant 99", vec![VERSION, 99], ControlError::Unknown(99)),
+            (
+                "variant 99",
+                vec![VERSION, 0x81, 0x18, 99],
+                ControlError::Unknown(99),
+            ),
             (
                 "variant of two bytes",
-                vec![VERSION, 0xac, 0x02],
+                vec![VERSION, 0x81, 0x19, 0x01, 0x2c],
                 ControlError::Unknown(300),
             ),
             ("no variant", vec![VERSION], ControlError::Malformed(1)),

@@ -7,6 +7,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 /// How long one frame lasts: 20 ms.
@@ -19,8 +20,21 @@ pub const FRAME_TICKS: u64 = 960;
 /// The number of frames sent since the station was founded, which never skips or restarts. A packet carries 40 bits of it, enough for 697
 /// years.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    Encode,
+    Decode,
 )]
+#[cbor(transparent)]
 pub struct FrameIndex(pub u64);
 
 impl FrameIndex {
@@ -52,8 +66,21 @@ impl fmt::Display for FrameIndex {
 /// The number of frame periods on the station clock since the founding: a frame index plus the idle periods before it. A frame is due at
 /// `slot · 20 ms`, so the slot is its position in time, and the index is its position in the programme.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    Encode,
+    Decode,
 )]
+#[cbor(transparent)]
 pub struct Slot(pub u64);
 
 impl Slot {
@@ -72,7 +99,10 @@ pub struct Seq(pub u16);
 pub struct RtpTimestamp(pub u32);
 
 /// A station's id, which is its SSRC (RFC 3550 section 3). It stays the same for the station's whole life.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct StationId(pub u32);
 
 impl StationId {
@@ -175,7 +205,10 @@ const fn inverse(odd: u64, modulus: u64) -> u64 {
 }
 
 /// The id of one running process, drawn at random at every start.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct NodeId(pub u64);
 
 impl NodeId {
@@ -212,11 +245,15 @@ impl fmt::Display for NodeId {
 }
 
 /// A leader's period in office (Raft section 5.1), totally ordered by counter, then leader.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
 pub struct Term {
     /// Rises with every claim.
+    #[n(0)]
     pub counter: u32,
     /// The node that leads in this term.
+    #[n(1)]
     pub leader: NodeId,
 }
 
@@ -246,12 +283,18 @@ pub struct ShortTerm {
 }
 
 /// The first 24 bits of a plan's BLAKE3 hash. Unlike a version number, which two leaders could both issue, it identifies the plan.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct PlanDigest(pub u32);
 
 /// The id of one source's encoded frames. It is random rather than a hash, because tracks are shared while they are still growing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct TrackId(pub [u8; 16]);
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
+pub struct TrackId(#[cbor(with = "minicbor::bytes")] pub [u8; 16]);
 
 impl fmt::Display for TrackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

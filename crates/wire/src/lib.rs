@@ -24,6 +24,8 @@ pub mod artwork;
 #[doc(hidden)]
 pub mod asset;
 pub mod block;
+#[doc(hidden)]
+pub mod cbor;
 pub mod command;
 pub mod control;
 pub mod directory;

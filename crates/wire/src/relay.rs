@@ -2,7 +2,7 @@
 //!
 //! The relaying node multicasts it four times a second.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::ids::NodeId;
 use super::keys::{Key, Purpose};
@@ -11,17 +11,22 @@ use super::keys::{Key, Purpose};
 pub const MAX_TARGET_BYTES: usize = 512;
 
 /// Says that the sender is relaying this station to a server.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Relaying {
     /// The relaying node.
+    #[n(0)]
     pub node: NodeId,
     /// A hash that identifies the server and the mount point.
+    #[n(1)]
     pub mount: u64,
     /// The node that was started for this relay. It takes precedence over its standbys.
+    #[n(2)]
     pub origin: NodeId,
     /// The server's address and password, encrypted with [`cipher`].
+    #[cbor(n(3), with = "minicbor::bytes")]
     pub target: Vec<u8>,
     /// The relay was stopped on purpose, so no standby should take over.
+    #[n(4)]
     pub ends: bool,
 }
 

@@ -5,27 +5,31 @@
 //! because repeats on the media port would make standard players stutter. A NACK always goes to one node. The answer goes to the node that
 //! asked, or to the group if several did.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::ids::{FrameIndex, NodeId, StationId};
 use super::media::MAX_PACKET_BYTES;
 
 /// The maximum number of frames in one NACK.
 pub const MAX_NACKED: u64 = 1 + u64::BITS as u64;
-/// The size of the largest repair datagram: version, variant, length and packet. It exceeds the limit for other control messages, but is
+/// The size of the largest repair datagram: version, message number, CBOR headers and packet. It exceeds the limit for other control messages, but is
 /// about the size of a media packet, which has to pass over the same path.
-pub const MAX_REPAIR_BYTES: usize = 1 + 1 + 2 + MAX_PACKET_BYTES;
+pub const MAX_REPAIR_BYTES: usize = 1 + 2 + 5 + MAX_PACKET_BYTES;
 
 /// A request for missed frames.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Nack {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The requesting node.
+    #[n(1)]
     pub node: NodeId,
     /// The first missing frame.
+    #[n(2)]
     pub first: FrameIndex,
     /// Bit `k` is set if frame `first + 1 + k` is missing too.
+    #[n(3)]
     pub bitmap: u64,
 }
 
@@ -58,9 +62,10 @@ impl Nack {
 }
 
 /// A resent frame.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Repair {
     /// The frame's RTP packet (see [`super::media::MediaPacket`]).
+    #[cbor(n(0), with = "minicbor::bytes")]
     pub packet: Vec<u8>,
 }
 
@@ -104,7 +109,7 @@ mod tests {
     #[test]
     fn a_repair_may_be_as_large_as_a_media_packet_and_nothing_else_may() {
         let repair = |bytes| {
-            Message::Repair(Repair {
+            Message::Frame(Repair {
                 packet: vec![7; bytes],
             })
         };

@@ -4,12 +4,9 @@
 //! repair latencies. The leader keeps each node's latest report, so that `status` can show which rooms are degraded and why. All numbers
 //! are range-checked ([`Report::check`]), so code that displays them can safely add them up and divide by them.
 
-use std::fmt;
 use std::ops::RangeInclusive;
 
-use serde::de::{Error, SeqAccess, Visitor};
-use serde::ser::SerializeTuple;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use minicbor::{Decode, Encode};
 
 use super::ids::{NodeId, StationId};
 
@@ -29,49 +26,65 @@ pub const MAX_DRIFT_PPB: u32 = 10_000_000;
 pub const BURST_CLASSES: usize = 7;
 
 /// A health report with its sender.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct NodeReport {
     /// The sender's station.
+    #[n(0)]
     pub station: StationId,
     /// The reporting node.
+    #[n(1)]
     pub node: NodeId,
     /// The node's report.
+    #[n(2)]
     pub report: Report,
 }
 
 /// A listener's count of cuts, which follows each of its reports once there has been one. [`Report`] is released, and cannot grow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Cuts {
     /// The listener's station.
+    #[n(0)]
     pub station: StationId,
     /// The listener.
+    #[n(1)]
     pub node: NodeId,
     /// How often its sound was cut to get back in step.
+    #[n(2)]
     pub total: u32,
 }
 
 /// A node's reception and playback health.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Report {
     /// Whether the node plays sound. A node that only sends does not.
+    #[n(0)]
     pub listens: bool,
     /// The counters since the node started.
+    #[n(1)]
     pub totals: Totals,
     /// The counters for the last ten seconds.
+    #[n(2)]
     pub lately: Lately,
     /// The longest run of consecutive frames that were missing from the stream.
+    #[n(3)]
     pub longest_burst: u32,
     /// A histogram of the lengths of such runs, since the node started.
+    #[n(4)]
     pub bursts: Bursts,
     /// The repair latencies since the node started; `None` if there were no repairs.
+    #[n(5)]
     pub repair: Option<RepairTimes>,
     /// The interarrival jitter (RFC 3550 section 6.4.1), in microseconds.
+    #[n(6)]
     pub jitter_us: u32,
     /// Its play-out delay in milliseconds.
+    #[n(7)]
     pub buffer_ms: u32,
     /// How much of the programme it holds, in per cent.
+    #[n(8)]
     pub replica_percent: u8,
     /// Its synchronisation error and drift; `None` while it plays nothing, or has not measured them yet.
+    #[n(9)]
     pub timing: Option<Timing>,
 }
 
@@ -89,29 +102,40 @@ impl Report {
 }
 
 /// Counters since the start, as `playout::statistics` defines them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Totals {
     /// Frames played with data.
+    #[n(0)]
     pub received: u64,
     /// First copies that came after the play time of their frame.
+    #[n(1)]
     pub late: u64,
     /// Frames of which no copy came within 1 s of their play time.
+    #[n(2)]
     pub lost: u64,
     /// Frames that came from this node's own copy of the programme.
+    #[n(3)]
     pub repaired_by_replica: u64,
     /// Frames recovered by a unicast repair, or copied for this node because it receives no stream.
+    #[n(4)]
     pub repaired_by_unicast: u64,
     /// Frames recovered by a multicast repair.
+    #[n(5)]
     pub repaired_by_multicast: u64,
     /// Frames played without data.
+    #[n(6)]
     pub concealed: u64,
     /// Redundant copies that came in the stream or as a unicast repair.
+    #[n(7)]
     pub duplicate: u64,
     /// First copies that came after a frame with a higher index.
+    #[n(8)]
     pub reordered: u64,
     /// How often the device ran out of samples.
+    #[n(9)]
     pub underruns: u64,
     /// Packets that were rejected for any reason.
+    #[n(10)]
     pub rejected: u64,
 }
 
@@ -141,18 +165,23 @@ impl Totals {
 }
 
 /// What happened in the last ten seconds (or since the start, if that is shorter).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Lately {
     /// Frames played, with data or without.
+    #[n(0)]
     pub frames: u32,
     /// How many of those frames were missing from the stream, whether or not they were repaired. Frames sent before the listener tuned in
     /// do not count.
+    #[n(1)]
     pub missed: u32,
     /// How many of the frames played had no data.
+    #[n(2)]
     pub concealed: u32,
     /// First copies that came too late.
+    #[n(3)]
     pub late: u32,
     /// How often the sound was interrupted at the device, by an underrun or by a cut.
+    #[n(4)]
     pub underruns: u32,
 }
 
@@ -173,75 +202,29 @@ impl Lately {
 }
 
 /// How many loss bursts there were of each class.
-///
-/// Nearly all listeners have few bursts or none, so only non-zero counts are sent: a bitmask of their classes, followed by the counts. Each
-/// value has exactly one encoding.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
 pub struct Bursts(pub [u64; BURST_CLASSES]);
 
-impl Serialize for Bursts {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let nonzero = self.0.iter().filter(|count| **count > 0);
-        let classes = (0..).zip(self.0).filter(|(_, count)| *count > 0);
-        let classes = classes.fold(0u8, |bits, (class, _)| bits | 1 << class);
-        let mut tuple = serializer.serialize_tuple(1 + nonzero.clone().count())?;
-        tuple.serialize_element(&classes)?;
-        for count in nonzero {
-            tuple.serialize_element(count)?;
-        }
-        tuple.end()
-    }
-}
-
-impl<'de> Deserialize<'de> for Bursts {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Bursts, D::Error> {
-        deserializer.deserialize_tuple(1 + BURST_CLASSES, BurstsVisitor)
-    }
-}
-
-struct BurstsVisitor;
-
-impl<'de> Visitor<'de> for BurstsVisitor {
-    type Value = Bursts;
-
-    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("classes of loss bursts and how many there were of each")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Bursts, A::Error> {
-        let too_few = || A::Error::custom("too few counts");
-        let classes: u8 = seq.next_element()?.ok_or_else(too_few)?;
-        if classes >> BURST_CLASSES != 0 {
-            return Err(A::Error::custom("a class of bursts that there is not"));
-        }
-        let mut bursts = Bursts::default();
-        for (class, count) in bursts.0.iter_mut().enumerate() {
-            if classes >> class & 1 == 1 {
-                *count = seq.next_element()?.ok_or_else(too_few)?;
-                if *count == 0 {
-                    return Err(A::Error::custom("a class that is told and empty"));
-                }
-            }
-        }
-        Ok(bursts)
-    }
-}
-
 /// How long it takes from the first NACK for a frame to its repair, in microseconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct RepairTimes {
     /// The median.
+    #[n(0)]
     pub p50_us: u32,
     /// The 99th percentile.
+    #[n(1)]
     pub p99_us: u32,
 }
 
 /// A listener's synchronisation, as in the `stats` event. Either both values are known, or neither is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Timing {
     /// How late the sound leaves the device, in microseconds, averaged over a second; negative if it is early.
+    #[n(0)]
     pub sync_us: i32,
     /// How much faster the station clock runs than the device, in parts per billion; negative if it is slower.
+    #[n(1)]
     pub drift_ppb: i32,
 }
 
@@ -421,28 +404,10 @@ mod tests {
             (timing(i32::MIN, i32::MIN), "timing"),
         ];
         for (report, what) in table {
-            let bytes = postcard::to_extend(&message(report), vec![VERSION]).unwrap();
+            let bytes = crate::cbor::encode(&message(report), vec![VERSION]);
             let parsed = Message::parse(&bytes);
             assert_eq!(parsed, Err(ControlError::Range(what)), "{report:?}");
             assert_eq!(report.bounded().check(), Ok(()), "{what}");
-        }
-    }
-
-    #[test]
-    fn only_non_empty_burst_classes_are_encoded() {
-        let table: [([u64; BURST_CLASSES], &[u8]); 4] = [
-            ([0; BURST_CLASSES], &[0]),
-            ([5, 0, 0, 0, 0, 0, 0], &[1, 5]),
-            ([300, 0, 2, 0, 0, 0, 1], &[0b100_0101, 0xac, 2, 2, 1]),
-            ([1; BURST_CLASSES], &[0x7f, 1, 1, 1, 1, 1, 1, 1]),
-        ];
-        for (counts, bytes) in table {
-            assert_eq!(postcard::to_allocvec(&Bursts(counts)).unwrap(), bytes);
-            assert_eq!(postcard::from_bytes(bytes), Ok(Bursts(counts)));
-        }
-        // An unknown class, a class that is flagged but has a count of zero, a class whose count is missing, and no bytes at all.
-        for bad in [&[0x80, 1][..], &[1, 0], &[3, 5], &[]] {
-            assert!(postcard::from_bytes::<Bursts>(bad).is_err(), "{bad:?}");
         }
     }
 
@@ -480,19 +445,7 @@ mod tests {
             }),
         };
         let bytes = message(report).to_bytes();
-        assert!(bytes.len() <= 77, "{} bytes", bytes.len());
-    }
-
-    #[test]
-    fn absent_timing_takes_one_byte() {
-        let silent = Report::default();
-        let playing = Report {
-            timing: Some(Timing::default()),
-            ..silent
-        };
-        let bytes = |report| postcard::to_allocvec(&report).unwrap();
-        assert_eq!(bytes(silent).last(), Some(&0));
-        assert_eq!(bytes(playing).len() - bytes(silent).len(), 2);
+        assert!(bytes.len() <= 87, "{} bytes", bytes.len());
     }
 
     #[test]

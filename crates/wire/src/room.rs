@@ -1,5 +1,6 @@
 //! Volume of a room, and the messages that change and report it.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::ids::{NodeId, StationId};
@@ -8,11 +9,13 @@ use super::ids::{NodeId, StationId};
 pub const MAX_VOLUME: u16 = 200;
 
 /// A room's volume.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Volume {
     /// 0 to [`MAX_VOLUME`].
+    #[n(0)]
     pub percent: u16,
     /// The room is muted. Unmuting returns it to `percent`.
+    #[n(1)]
     pub is_muted: bool,
 }
 
@@ -24,43 +27,57 @@ impl Volume {
 }
 
 /// A request to change a room's volume, sent to its node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct SetVolume {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The requesting node.
+    #[n(1)]
     pub node: NodeId,
     /// Identifies this command. It is random, and may carry a [`Weight`].
+    #[n(2)]
     pub number: u64,
     /// The requested change.
+    #[n(3)]
     pub change: VolumeChange,
 }
 
 /// A change to a volume.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum VolumeChange {
     /// Set it to this percentage.
-    To(u16),
+    #[n(0)]
+    To(#[n(0)] u16),
     /// Raise it by this many percentage points, or lower it if negative.
-    By(i16),
+    #[n(1)]
+    By(#[n(0)] i16),
     /// Mute the room, or restore its previous volume.
-    Mute(bool),
+    #[n(2)]
+    Mute(#[n(0)] bool),
     /// Set it to this percentage, but keep the room silent until it is unmuted.
-    MutedAt(u16),
+    #[n(3)]
+    MutedAt(#[n(0)] u16),
 }
 
 /// A room's volume report. It answers a volume change, and is also sent to all nodes from time to time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Loudness {
     /// The station.
+    #[n(0)]
     pub station: StationId,
     /// The room's node.
+    #[n(1)]
     pub node: NodeId,
     /// The command that is answered, or else the command with a [`Weight`] that set this volume.
+    #[n(2)]
     pub number: Option<u64>,
     /// The room's current volume.
+    #[n(3)]
     pub volume: Volume,
     /// The room has audible gaps, or no sound at all.
+    #[n(4)]
     pub suffers: bool,
 }
 

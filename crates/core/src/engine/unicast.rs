@@ -320,7 +320,7 @@ impl Engine {
                 self.handle_contact(from, station, self.now);
             }
             Message::Hello(hello) if hello.station == Some(station) => {
-                if Delivery::of(hello.node, &hello.standing) == Some(Delivery::Unicast) {
+                if hello.standing.by_unicast {
                     self.unicast.used_in = Some(station);
                 }
                 let must_subscribe = leads && self.is_unicast_only();

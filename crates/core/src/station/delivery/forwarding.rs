@@ -19,8 +19,8 @@ const MAX_PENDING: usize = 256;
 const HEARD_FOR: Duration = Duration::from_secs(20);
 /// The most nodes whose multicast is tracked: as many as a station can have.
 const MAX_HEARD: usize = 1_024;
-/// The most bytes that a bundle adds to a datagram: an IPv6 address, a port and a length.
-const OVERHEAD_BYTES: usize = 24;
+/// The most bytes that a bundle adds to a datagram: an IPv6 address, a port, a length and their CBOR headers.
+const OVERHEAD_BYTES: usize = 27;
 
 /// A control datagram, with the address that it came from.
 type Datagram = (SocketAddr, Vec<u8>);
@@ -112,8 +112,9 @@ pub(crate) fn is_forwarded(message: &Message) -> bool {
 pub(crate) fn bundles(datagrams: Vec<Datagram>) -> Vec<Message> {
     let mut bundles = Vec::<Forwarded>::new();
     let mut room = 0;
-    for datagram in datagrams {
-        let size = datagram.1.len() + OVERHEAD_BYTES;
+    for (from, bytes) in datagrams {
+        let size = bytes.len() + OVERHEAD_BYTES;
+        let datagram = (from, bytes.into());
         match bundles.last_mut() {
             Some(last) if size <= room => last.datagrams.push(datagram),
             _ => {

@@ -20,7 +20,6 @@ mod unicast_only;
 
 pub(crate) use copies::Copies;
 pub(crate) use forwarding::{Forwarder, bundles, is_forwarded};
-use lanradio_wire::NodeId;
 use lanradio_wire::election::TakeoverReadiness;
 pub(crate) use polling::Polling;
 pub use subscribers::MAX_SUBSCRIBERS;
@@ -47,20 +46,12 @@ impl Delivery {
         }
     }
 
-    /// Reads a node's delivery from its readiness. `None` for a legacy node, which does not report it.
-    pub fn of(node: NodeId, readiness: &TakeoverReadiness) -> Option<Delivery> {
-        node.is_current().then_some(match readiness.age_s & 1 {
-            0 => Delivery::Multicast,
-            _ => Delivery::Unicast,
-        })
-    }
-
-    /// Encodes the delivery in the lowest bit of a node's age, because the legacy format has no room for another field.
-    pub(super) fn mark(self, node: NodeId, age_s: u32) -> u32 {
-        if node.is_current() {
-            age_s & !1 | u32::from(self == Delivery::Unicast)
+    /// The delivery that a node has reported.
+    pub fn of(readiness: &TakeoverReadiness) -> Delivery {
+        if readiness.by_unicast {
+            Delivery::Unicast
         } else {
-            age_s
+            Delivery::Multicast
         }
     }
 }

@@ -162,7 +162,12 @@ fn bundles_fit_a_datagram_and_keep_the_order() {
         let Ok(Message::Forwarded(bundle)) = Message::parse(&bundle.to_bytes()) else {
             panic!("{bundle:?}");
         };
-        unpacked.extend(bundle.datagrams);
+        unpacked.extend(
+            bundle
+                .datagrams
+                .into_iter()
+                .map(|(from, bytes)| (from, Vec::from(bytes))),
+        );
     }
     assert_eq!(unpacked, datagrams);
 }

@@ -113,7 +113,7 @@ impl Node {
         }
     }
 
-    /// How a node gets its sound. None for the leader, and for a legacy node.
+    /// How a node gets its sound. None for the leader.
     pub fn delivery_of(&self, node: NodeId) -> Option<Delivery> {
         if self.followed_term()?.leader.short() == node.short() {
             return None;
@@ -121,7 +121,7 @@ impl Node {
         if node == self.ctx.config.node {
             Some(self.ctx.delivery)
         } else {
-            Delivery::of(node, &self.ctx.session.roster.get(node)?.readiness)
+            Some(Delivery::of(&self.ctx.session.roster.get(node)?.readiness))
         }
     }
 

@@ -62,7 +62,7 @@ impl NodeContext {
 
     /// Whether a hello comes from a node of this station.
     pub(super) fn is_from_member(&self, hello: &Hello) -> bool {
-        hello.station == Some(self.config.station) && !hello.is_call()
+        hello.station == Some(self.config.station)
     }
 
     /// Records the sender of a hello, if it is a node of this station. Returns true if it is a new one.

@@ -14,7 +14,6 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use super::delivery::Delivery;
 use lanradio_wire::control::{Heartbeat, Held, Hello};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
 use lanradio_wire::report::{Cuts, Report};
@@ -405,9 +404,9 @@ impl Roster {
             .filter(is_candidate)
             .map(|(id, peer)| (*id, peer.proven, peer.readiness))
             .collect();
-        // A node whose multicast fails may not reach the legacy nodes either, which cannot subscribe.
-        let rank = |id: &NodeId, readiness: &TakeoverReadiness| {
-            let has_multicast = Delivery::of(*id, readiness) != Some(Delivery::Unicast);
+        // A node whose multicast fails could serve the others only by unicast.
+        let rank = |readiness: &TakeoverReadiness| {
+            let has_multicast = !readiness.by_unicast;
             (
                 readiness.complete,
                 readiness.priority,
@@ -416,14 +415,11 @@ impl Roster {
             )
         };
         candidates.sort_unstable_by_key(|(id, _, readiness)| {
-            (Reverse((readiness.eligible, rank(id, readiness))), *id)
+            (Reverse((readiness.eligible, rank(readiness))), *id)
         });
         candidates.truncate(MAX_HEIRS);
         candidates.sort_by_key(|(id, proven, readiness)| {
-            (
-                Reverse((readiness.eligible, *proven, rank(id, readiness))),
-                *id,
-            )
+            (Reverse((readiness.eligible, *proven, rank(readiness))), *id)
         });
         candidates.into_iter().map(|(id, ..)| id).collect()
     }
@@ -495,6 +491,7 @@ mod tests {
             priority,
             age_s,
             http_port: 0,
+            by_unicast: false,
         }
     }
 

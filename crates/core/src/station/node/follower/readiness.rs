@@ -5,6 +5,7 @@ use std::ops::ControlFlow::Continue;
 use std::time::Duration;
 
 use super::Follower;
+use crate::station::delivery::Delivery;
 use crate::station::node::flow::Flow;
 use crate::station::node::{Frames, NodeContext};
 use crate::station::replication::{Holdings, holds_next};
@@ -91,8 +92,9 @@ impl Follower {
                 && self.holds_next(ctx, next, frames),
             complete: holds_all,
             priority: ctx.config.priority,
-            age_s: ctx.delivery.mark(ctx.config.node, age_s),
+            age_s,
             http_port: ctx.config.http_port,
+            by_unicast: ctx.delivery == Delivery::Unicast,
         };
         let after = ctx.session.readiness;
         let has_changed = before.eligible != after.eligible || before.complete != after.complete;

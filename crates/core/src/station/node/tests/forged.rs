@@ -574,6 +574,7 @@ fn hello(id: u64) -> Message {
             priority: i16::MAX,
             age_s: u32::MAX,
             http_port: 1,
+            by_unicast: false,
         },
     ))
 }
