@@ -1,7 +1,8 @@
 //! Fuzz target for a listener's player on a hostile network.
 //!
 //! One station's packets and heartbeats arrive in any order and with any alteration, mixed with other stations' traffic and with pauses.
-//! The player never panics, decides no frame twice or out of order, counts every block, and keeps an adaptive buffer within its limits.
+//! The player never panics, decides no frame twice or out of order unless it reports a rewind, counts every block, and keeps an adaptive
+//! buffer within its limits. A rewind takes two heartbeats.
 #![no_main]
 
 use std::time::Duration;
@@ -51,6 +52,8 @@ struct World {
     tuned: Option<StationId>,
     last: Option<FrameIndex>,
     blocks: u64,
+    /// The heartbeats since the last rewind.
+    heartbeats: u64,
 }
 
 impl World {
@@ -66,6 +69,7 @@ impl World {
             tuned: None,
             last: None,
             blocks: 0,
+            heartbeats: 0,
         }
     }
 
@@ -184,6 +188,7 @@ impl World {
             name: String::new(),
             succession: Default::default(),
         };
+        self.heartbeats += 1;
         let _ = self.selector.handle_heartbeat(&beat, self.now, self.now);
     }
 
@@ -198,6 +203,11 @@ impl World {
             self.last = None;
         }
         while let Some(output) = player.poll_output() {
+            if output == Decision::Rewound {
+                assert!(self.heartbeats >= 2, "one heartbeat has rewound the player");
+                self.heartbeats = 0;
+                self.last = None;
+            }
             let (Decision::Play { index } | Decision::Conceal { index, .. }) = output else {
                 continue;
             };

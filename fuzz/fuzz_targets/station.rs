@@ -601,8 +601,11 @@ impl World {
         assert!(self.subject.node().roster().heirs().len() <= 8);
     }
 
-    /// Asserts that the player decides no frame of a station twice or out of order.
+    /// Asserts that the player decides no frame of a station twice or out of order, unless it reports a rewind.
     fn check_order(&mut self, decision: &Decision) {
+        if *decision == Decision::Rewound {
+            self.played = None;
+        }
         let (Decision::Play { index } | Decision::Conceal { index, .. }) = *decision else {
             return;
         };

@@ -103,7 +103,10 @@ impl Participant {
                     self.bitrate.handle_packet(packet);
                 }
             }
-            Decision::Reset | Decision::Preroll { .. } | Decision::Conceal { .. } => {}
+            Decision::Reset
+            | Decision::Rewound
+            | Decision::Preroll { .. }
+            | Decision::Conceal { .. } => {}
         }
         self.member.emit(MemberOutput::Play(decision));
     }

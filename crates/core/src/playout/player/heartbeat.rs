@@ -30,6 +30,13 @@ impl Player {
         if self.phase == Phase::Finished {
             return Ok(());
         }
+        let suspect = self.heartbeat_behind.take();
+        let is_behind = self.is_leader_behind(beat, arrived);
+        let confirms = |(term, number)| term == beat.term && number < beat.number;
+        if is_behind && !suspect.is_some_and(confirms) {
+            self.heartbeat_behind = Some((beat.term, beat.number));
+            return Err(Rejection::TooOld(beat.next));
+        }
         let known = self.heartbeat_term.replace(beat.term);
         self.leader = self.leader.or(Some(beat.term.short()));
         let progress = known != Some(beat.term)
@@ -38,14 +45,7 @@ impl Player {
         if progress {
             self.heard_at = self.now;
         }
-        let is_newest = known != Some(beat.term) || self.leader_next <= Some(beat.next);
-        // After a stall, frames can be read before a heartbeat that arrived long before them.
-        let is_fresh = self.now.since(arrived) < FRAME * (MAX_LEAD / 2) as u32;
-        if is_newest
-            && is_fresh
-            && self.high > Some(beat.next.plus(MAX_LEAD))
-            && !is_catching_up(beat)
-        {
+        if is_behind {
             self.rewind();
         }
         if let Some(run) = beat.run.filter(|_| known != Some(beat.term)) {
@@ -67,12 +67,22 @@ impl Player {
         Ok(())
     }
 
+    /// Whether a heartbeat says that the leader will send frames again that this player has long received.
+    fn is_leader_behind(&self, beat: &Heartbeat, arrived: Instant) -> bool {
+        let is_newest =
+            self.heartbeat_term != Some(beat.term) || self.leader_next <= Some(beat.next);
+        // After a stall, frames can be read before a heartbeat that arrived long before them.
+        let is_fresh = self.now.since(arrived) < FRAME * (MAX_LEAD / 2) as u32;
+        is_newest && is_fresh && self.high > Some(beat.next.plus(MAX_LEAD)) && !is_catching_up(beat)
+    }
+
     /// Starts over at lower frame indices. This room continued to play in a network partition while the leader's side was paused, so the
     /// indices will be used again.
     fn rewind(&mut self) {
         self.tune_in_anew();
         self.floor = FrameIndex::default();
         self.hushed = Range::default();
+        self.queue.push(Decision::Rewound);
     }
 
     /// Takes the packets on probation if a heartbeat has located the station, because they need no further confirmation.

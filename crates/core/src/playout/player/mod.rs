@@ -1,6 +1,7 @@
 //! Jitter buffer for one station.
 //!
-//! Packets and heartbeats go in. Each frame index comes out exactly once and in order, played or concealed.
+//! Packets and heartbeats go in. Each frame index comes out exactly once and in order, played or concealed, unless
+//! [`Decision::Rewound`] starts the order afresh.
 //!
 //! The player takes no part in the election. It receives the packets of the leader that the node follows, and [`Player::handle_leader`]
 //! notifies it of a change.
@@ -129,7 +130,7 @@ impl Rejection {
 /// An action or event for the caller.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Decision {
-    /// Playout begins, for the first time or after [`Decision::OffAir`].
+    /// Playout begins, for the first time or after [`Decision::OffAir`] or [`Decision::Rewound`].
     TunedIn {
         /// The first frame played.
         first: FrameIndex,
@@ -162,6 +163,8 @@ pub enum Decision {
         /// Why the player follows it.
         reason: LeaderChange,
     },
+    /// Two heartbeats have shown that the leader is behind this player. From the next [`Decision::TunedIn`] on, indices may come again.
+    Rewound,
     /// Nothing is played any more, until a [`Decision::TunedIn`].
     OffAir {
         /// Why playout ended.
@@ -204,6 +207,8 @@ pub struct Player {
     reason: LeaderChange,
     /// The term of the last heartbeat.
     heartbeat_term: Option<Term>,
+    /// The term and number of the last heartbeat, if it was rejected because it would rewind the player. The next one must confirm it.
+    heartbeat_behind: Option<(Term, u64)>,
     probation: Probation,
     queue: Queue,
     statistics: Statistics,
@@ -255,6 +260,7 @@ impl Player {
             leader: None,
             reason: LeaderChange::First,
             heartbeat_term: None,
+            heartbeat_behind: None,
             probation: Probation::default(),
             queue: Queue::default(),
             statistics: Statistics::default(),

@@ -324,10 +324,12 @@ impl Host {
             Decision::Conceal { index, .. } => self.heard.push(Heard::Concealed(*index)),
             Decision::TunedIn { first } => {
                 let is_later = |heard: &Heard| matches!(heard, Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) if index >= first);
-                if self.heard.last().is_some_and(is_later) {
+                let has_rewound = std::mem::take(&mut self.watch.has_rewound);
+                if has_rewound && self.heard.last().is_some_and(is_later) {
                     self.heard.push(Heard::Rewound);
                 }
             }
+            Decision::Rewound => self.watch.has_rewound = true,
             Decision::Leader { .. } => self.leaders_heard += 1,
             Decision::OffAir { reason } => {
                 self.off_air = Some(reason.as_str().to_owned());

@@ -32,6 +32,8 @@ pub(crate) struct Watch {
     pub(crate) refused: Vec<(u32, u64)>,
     /// The digest of its plan after its last turn, and the state of its queue.
     pub(crate) plan: Option<(PlanDigest, u64, Stamp)>,
+    /// Its player has reported a rewind, and has not tuned in since.
+    pub(crate) has_rewound: bool,
     /// The host is playing solo.
     pub(crate) is_solo: bool,
     pub(crate) crashed_at: Option<u64>,

@@ -140,6 +140,8 @@ pub(super) struct Listener {
     with_data: u64,
     /// A leader has announced a next frame more than 50 below one that was received.
     pub(super) has_leader_behind: bool,
+    /// The player has reported a rewind, and has decided no frame since.
+    has_rewound: bool,
     undecodable: u64,
 }
 
@@ -155,6 +157,7 @@ impl Listener {
             decided: Vec::new(),
             with_data: 0,
             has_leader_behind: false,
+            has_rewound: false,
             undecodable: 0,
         }
     }
@@ -213,6 +216,10 @@ impl Listener {
                     self.decide(index, true);
                 }
                 Decision::Conceal { index, .. } => self.decide(index, false),
+                Decision::Rewound => {
+                    assert!(self.has_leader_behind, "a rewind without a cause");
+                    self.has_rewound = true;
+                }
                 _ => {}
             }
             self.log.push(output);
@@ -228,10 +235,11 @@ impl Listener {
         );
         if let Some((last, _)) = self.decided.last() {
             assert!(
-                index.0 == last + 1 || (joined && (index.0 > *last || self.has_leader_behind)),
+                index.0 == last + 1 || (joined && (index.0 > *last || self.has_rewound)),
                 "{index} after {last}"
             );
         }
+        self.has_rewound = false;
         self.decided.push((index.0, with_data));
         self.with_data += u64::from(with_data);
     }

@@ -109,3 +109,67 @@ fn heartbeat_that_waited_in_the_socket_does_not_rewind_the_player() {
     listener.run_until(play(149));
     assert_eq!(listener.stretches(), [(0, 150, true)]);
 }
+
+/// A listener that has received frames 0..100 from the leader of term 2.
+fn far_ahead() -> Listener {
+    let mut listener = following();
+    for n in 10..100 {
+        listener.on_time(packet(n).term(2));
+    }
+    listener
+}
+
+/// Delivers, in `slot`, the heartbeat of a leader in term 3 that has been paused since frame 20.
+fn hear_paused_leader(listener: &mut Listener, number: u64, slot: u64) -> Result<(), Rejection> {
+    let paused = Heartbeat {
+        term: term(3),
+        number,
+        state: State::Idle,
+        next: FrameIndex(20),
+        ..beat(slot)
+    };
+    listener.run_until(due(slot));
+    listener
+        .player
+        .handle_heartbeat(&paused, due(slot), due(slot))
+}
+
+#[test]
+fn one_heartbeat_does_not_rewind_the_player_however_often_it_arrives() {
+    let mut listener = far_ahead();
+    for _ in 0..3 {
+        let result = hear_paused_leader(&mut listener, 1, 99);
+        assert_eq!(result, Err(Rejection::TooOld(FrameIndex(20))));
+    }
+    for n in 100..150 {
+        listener.on_time(packet(n).term(2));
+    }
+    listener.run_until(play(149));
+    assert_eq!(listener.stretches(), [(0, 150, true)]);
+}
+
+#[test]
+fn heartbeat_of_the_true_leader_refutes_one_that_is_behind() {
+    let mut listener = far_ahead();
+    assert!(hear_paused_leader(&mut listener, 1, 99).is_err());
+    listener.hears(&Heartbeat {
+        term: term(2),
+        ..beat(100)
+    });
+    assert!(hear_paused_leader(&mut listener, 2, 100).is_err());
+}
+
+#[test]
+fn second_heartbeat_of_a_leader_that_is_behind_rewinds_the_player() {
+    let mut listener = far_ahead();
+    listener.has_leader_behind = true;
+    assert!(hear_paused_leader(&mut listener, 1, 100).is_err());
+    assert_eq!(hear_paused_leader(&mut listener, 2, 101), Ok(()));
+    listener.on_time(packet(20).term(3).idle(90).marker());
+    for n in 21..40 {
+        listener.on_time(packet(n).term(3).idle(90));
+    }
+    listener.run_until(play(39 + 90));
+    assert!(listener.events().contains(&Decision::Rewound));
+    assert_eq!(listener.stretches(), [(0, 100, true), (20, 40, true)]);
+}
