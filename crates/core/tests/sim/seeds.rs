@@ -282,6 +282,8 @@ fn regression_seeds_break_no_invariant() {
     let stalls_frozen = run(1_799_080_000_963);
     // A leader whose clock has lost time steps down, and must not report afterwards that its successors' clocks have jumped.
     let false_witness = run(1_799_086_109_430);
+    // Both sides of a healed partition announce the end of the music, and the lower term must stop.
+    let two_endings = run(1_799_099_653_389);
     let others = [
         lost_song,
         rejoins,
@@ -291,6 +293,7 @@ fn regression_seeds_break_no_invariant() {
         other_clock,
         stalls_frozen,
         false_witness,
+        two_endings,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;

@@ -211,7 +211,7 @@ impl Node {
             Role::Waiting(waiting) => waiting.handle_message(ctx, from, message, arrived),
             Role::Following(follower) => follower.handle_message(ctx, from, message, arrived),
             Role::Leading(leader) => leader.handle_message(ctx, from, message, arrived),
-            Role::Over(ending) => Continue(ending.handle_message(ctx, from, message)),
+            Role::Over(ending) => ending.handle_message(ctx, from, message),
             Role::Gone => Continue(false),
         };
         match flow {

@@ -1,4 +1,6 @@
 //! The role of a leader whose station is over: it announces the end until listeners have played out their buffers.
+//!
+//! It stops at once if it hears a leader with a higher term, because a station has only one leader at a time.
 
 use std::net::SocketAddr;
 use std::ops::ControlFlow::{Break, Continue};
@@ -26,6 +28,8 @@ pub(super) struct Ending {
     beat_at: Instant,
     beats_left: u32,
     until: Instant,
+    /// A leader with a higher term has been heard, so the station is no longer this node's to end.
+    is_superseded: bool,
 }
 
 impl Ending {
@@ -52,6 +56,7 @@ impl Ending {
             beat_at: ctx.now,
             beats_left: LAST_BEATS,
             until,
+            is_superseded: false,
         };
         ending.announce(ctx);
         ending
@@ -77,16 +82,27 @@ impl Ending {
         ctx: &mut NodeContext,
         from: SocketAddr,
         message: &Message,
-    ) -> bool {
-        let Message::Hello(hello) = message else {
-            return false;
-        };
-        if ctx.owes_heartbeat(from, hello) {
-            let message = self.final_heartbeat(ctx, Some(from));
-            ctx.send_control(Some(from), message);
+    ) -> Flow<bool> {
+        let term = self.leader.term;
+        if ctx.rejects_term(term, from, message) {
+            return Continue(false);
         }
-        ctx.record_member(from, hello);
-        true
+        match message {
+            Message::Heartbeat(beat) if beat.station == ctx.config.station && beat.term > term => {
+                self.is_superseded = true;
+                self.leader.answer_owed(ctx, true);
+                Break(Transition::OffAir)
+            }
+            Message::Hello(hello) => {
+                if ctx.owes_heartbeat(from, hello) {
+                    let message = self.final_heartbeat(ctx, Some(from));
+                    ctx.send_control(Some(from), message);
+                }
+                ctx.record_member(from, hello);
+                Continue(true)
+            }
+            _ => Continue(false),
+        }
     }
 
     pub(super) fn handle_timeout(&mut self, ctx: &mut NodeContext) -> Flow {
@@ -113,9 +129,10 @@ impl Ending {
         }
     }
 
-    /// Reports the end to the user. Standard players get an RTCP BYE, provided that this node has sent any frames.
+    /// Reports the end to the user. Standard players get an RTCP BYE, provided that this node has sent any frames, and that no other
+    /// leader sends to them now.
     pub(super) fn report(&self, ctx: &mut NodeContext) {
-        if ctx.counters.frames_sent > 0 {
+        if ctx.counters.frames_sent > 0 && !self.is_superseded {
             let bye = rtcp::bye(ctx.config.station, &ctx.cname());
             ctx.outputs.push_back(NodeOutput::Rtcp(bye));
         }

@@ -41,7 +41,7 @@ pub(super) enum Transition {
     },
     /// The leader ends the station.
     End(EndReason),
-    /// The last frame of the ended station has played.
+    /// The last frame of the ended station has played, or a leader with a higher term has been heard.
     OffAir,
     /// The node leaves for good.
     Leave,

@@ -520,3 +520,32 @@ fn listener_without_a_leader_backs_off_its_hellos() {
     assert_eq!(waits[..4], [1_000, 1_120, 2_240, 4_480]);
     assert!(waits[7..].iter().all(|wait| *wait == 60_000), "{waits:?}");
 }
+
+#[test]
+fn ending_leader_leaves_at_once_and_without_a_bye_if_it_hears_a_higher_term() {
+    let over = State::Over(EndReason::Ended);
+    // The other leader's counter and state, and whether this one leaves.
+    for (counter, state, leaves) in [
+        (2, State::Playing, true),
+        (2, over, true),
+        (0, State::Playing, false),
+        (u32::MAX, State::Playing, false),
+    ] {
+        let mut bench = Bench::with_tracks(config(), &[100]);
+        bench.run_until(at_ms(2_100));
+        assert_eq!(bench.node.state(), Some(over));
+        let reports = bench.rtcp().len();
+        let leader = NodeId(1);
+        bench.hear(&Heartbeat {
+            station: STATION,
+            term: Term { counter, leader },
+            ..foreign_beat(leader, false, state)
+        });
+        assert_eq!(bench.is_done(), leaves, "term {counter}");
+        bench.run_until(at_ms(3_000));
+        assert!(bench.is_done());
+        assert_eq!(bench.rtcp().len() - reports, usize::from(!leaves));
+        let reason = EndReason::Ended;
+        assert!(bench.events().contains(&Event::OffAir { reason }));
+    }
+}
