@@ -155,10 +155,16 @@ impl Follower {
             if ctx.now < at {
                 return Some(at);
             }
-            let in_time = ctx.now < at + buffer;
             let plan = after_live.as_ref().unwrap_or(&ctx.session.plan.timeline);
-            let should_send = in_time && !ctx.session.history.contains(index);
-            if should_send
+            if ctx.now >= at + buffer {
+                // The grid can leap by any distance, so the frames that are too late are skipped in one step.
+                let too_late = ctx.now.since(at + buffer).as_micros() / FRAME.as_micros();
+                let in_time = index.plus((too_late as u64).max(1));
+                let run_end = ctx.session.plan.timeline.run_at(index)?.end;
+                self.cover_state.run_mut()?.next = run_end.map_or(in_time, |end| end.min(in_time));
+                continue;
+            }
+            if !ctx.session.history.contains(index)
                 && let Some(run) = plan.run_at(index)
                 && let Some(payload) = ctx.payload_by(plan, index, Use::Cover, frames)
             {

@@ -424,6 +424,26 @@ fn early_solo_frames_are_accepted_only_in_a_current_term_whose_leader_is_silent(
 }
 
 #[test]
+fn solo_frames_from_the_far_future_cause_at_most_a_buffer_of_covers() {
+    // Frame by frame, a solo node would take minutes to skip the last of these distances.
+    for ahead in [1_000, 1 << 36] {
+        let mut pair = Pair::new();
+        let term = pair.leader.node.term().unwrap();
+        pair.heir.run_until(at_ms(1_400));
+        let is_solo = |event: &Event| matches!(event, Event::Solo { .. });
+        assert!(pair.heir.events().iter().any(is_solo));
+        let before = pair.heir.log.len();
+        for ahead in [ahead, ahead + 1] {
+            pair.forge_media(ahead, term, Flags::SOLO);
+        }
+        pair.heir.wake(pair.heir.now);
+        let outputs = pair.heir.log[before..].iter();
+        let frames = outputs.filter(|(_, output)| matches!(output, NodeOutput::Media(_)));
+        assert!(frames.count() <= 25, "{ahead}");
+    }
+}
+
+#[test]
 fn new_leaders_first_heartbeat_is_rejected_if_too_far_ahead() {
     let ms = Duration::from_millis;
     // The leader falls silent, and another node claims to lead.
