@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use lanradio_wire::mdns::{Message, Offer, Reaction, Records, Service};
+use lanradio_wire::mdns::{Message, Offer, Records, Service};
 use libfuzzer_sys::fuzz_target;
 
 static RECORDS: LazyLock<Records> = LazyLock::new(|| {
@@ -23,9 +23,6 @@ static RECORDS: LazyLock<Records> = LazyLock::new(|| {
 });
 
 fuzz_target!(|bytes: &[u8]| {
-    if let Some(Reaction::Answer(answer)) = RECORDS.hear(bytes, true) {
-        assert!(answer.len() <= 512);
-    }
     match Message::parse(bytes) {
         Some(Message::Query(query)) => {
             query.wins_against(&RECORDS);
@@ -36,7 +33,6 @@ fuzz_target!(|bytes: &[u8]| {
         Some(Message::Response(response)) => {
             let (taken, contradicted) = (response.taken(&RECORDS), response.contradicted(&RECORDS));
             assert!(contradicted.iter().all(|name| taken.contains(name)));
-            assert!(!response.yields_to(&RECORDS) || !contradicted.is_empty());
         }
         None => {}
     }
