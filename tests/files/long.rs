@@ -31,6 +31,26 @@ fn long_files_state_their_length_and_start() {
 mod soak {
     use super::*;
 
+    /// The kernel keeps no peak of anonymous memory, so the test samples it.
+    const SAMPLE_EVERY: Duration = Duration::from_millis(10);
+    /// The limit on the program's code and data in the profile `optimised`, in MiB.
+    const MAX_PROGRAM_MIB: f64 = 32.0;
+
+    /// How much of the program is resident depends on the kernel's page cache, so its size is bounded apart from the anonymous memory.
+    #[test]
+    #[ignore = "run by make soak"]
+    fn program_stays_small() {
+        let studio = Studio::new();
+        let path = repeated(&studio, FORMATS[0], 8.0, 1);
+        let (_, sender) = first_packet(&studio, &path);
+        let size_mib = sender.program_size_kib() as f64 / 1024.0;
+        println!("the program has {size_mib:.1} MiB");
+        assert!(
+            (1.0..=MAX_PROGRAM_MIB).contains(&size_mib),
+            "{size_mib:.1} MiB"
+        );
+    }
+
     #[test]
     #[ignore = "run by make soak"]
     fn hour_long_files_state_their_length_and_start() {
@@ -44,19 +64,19 @@ mod soak {
         let path = repeated(&studio, ("hour.mp3", &["-b:a", "192k"]), 60.0, 60);
         let (_, sender) = first_packet(&studio, &path);
         // Encoding is finished once the peak has not grown for a minute. Encoding is paced, so the peak grows slowly.
-        let (mut peak_mib, mut still) = (0.0, 0);
-        while still < 60 {
-            std::thread::sleep(Duration::from_secs(1));
-            let now = sender.peak_memory_kib() as f64 / 1024.0;
-            still += 1;
-            if now > peak_mib + 0.1 {
-                peak_mib = now;
-                still = 0;
+        let (mut peak_mib, mut grown_to_mib, mut still) = (0.0_f64, 0.0, Duration::ZERO);
+        while still < Duration::from_secs(60) {
+            std::thread::sleep(SAMPLE_EVERY);
+            peak_mib = peak_mib.max(sender.anonymous_memory_kib() as f64 / 1024.0);
+            still += SAMPLE_EVERY;
+            if peak_mib > grown_to_mib + 0.1 {
+                grown_to_mib = peak_mib;
+                still = Duration::ZERO;
             }
         }
         assert!(
-            (50.0..=70.0).contains(&peak_mib),
-            "{peak_mib:.1} MiB, not 10 MiB and 1 MiB a minute"
+            (50.0..=60.0).contains(&peak_mib),
+            "{peak_mib:.1} MiB, not 56 MiB for the music and at most 4 MiB for the rest"
         );
         let mut source = Source::open(&path).unwrap();
         let (mut samples, mut heard) = (Vec::new(), 0);

@@ -76,6 +76,23 @@ impl Process {
         self.memory_kib("RssAnon:")
     }
 
+    /// The size of the running program's code and data, whether or not they are resident, in KiB. Shared libraries do not count.
+    #[track_caller]
+    pub fn program_size_kib(&self) -> u64 {
+        let program = std::fs::read_link(format!("/proc/{}/exe", self.pid));
+        let maps = std::fs::read_to_string(format!("/proc/{}/maps", self.pid));
+        let (Ok(program), Ok(maps)) = (program, maps) else {
+            self.fail("has ended, so its size cannot be read");
+        };
+        let bytes = |line: &str| {
+            let (start, end) = line.split_whitespace().next()?.split_once('-')?;
+            Some(u64::from_str_radix(end, 16).ok()? - u64::from_str_radix(start, 16).ok()?)
+        };
+        let program = program.to_string_lossy();
+        let mappings = maps.lines().filter(|line| line.ends_with(&*program));
+        mappings.filter_map(bytes).sum::<u64>() / 1024
+    }
+
     #[track_caller]
     fn memory_kib(&self, field: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid));
