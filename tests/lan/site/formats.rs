@@ -1,7 +1,8 @@
 //! Stored data of earlier releases: a resident's state directory, a site backup and an exported timetable, in `tests/fixtures`.
 //!
-//! 0.1.2 wrote format 3, 0.1.3 wrote format 4, and 0.1.4 wrote format 5. All hold the same café, to which each adds what was new in it.
+//! 0.1.2 wrote format 3, and so on up to 0.1.5, which wrote format 6. All hold the same café, to which each adds what was new in it.
 
+mod queues;
 mod writing;
 
 use std::path::Path;
@@ -16,6 +17,7 @@ use super::building::Building;
 const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-3");
 const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-4");
 const FORMAT_5: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-5");
+const FORMAT_6: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-6");
 const UPLOAD_HZ: f64 = 700.0;
 const SONG_HZ: f64 = 500.0;
 const SOUND_HZ: f64 = 1_000.0;
@@ -48,6 +50,8 @@ const SITE_SINCE_FORMAT_4: [(&str, &str); 4] = [
 ];
 /// What format 5 adds to the site's document: separate streams.
 const SITE_SINCE_FORMAT_5: [(&str, &str); 1] = [("rooms --json", r#""unicast":true"#)];
+/// What format 6 adds to the site's document: the guests' networks.
+const SITE_SINCE_FORMAT_6: [(&str, &str); 1] = [("rooms --json", "10.88.0.0/24")];
 
 #[test]
 fn state_directory_of_format_3_opens_with_its_site_queue_library_songs_and_sounds() {
@@ -67,6 +71,14 @@ fn state_directory_of_format_5_also_keeps_separate_streams() {
 }
 
 #[test]
+fn state_directory_of_format_6_also_keeps_the_guest_networks() {
+    let building = Building::new(1);
+    let _room = open_state_directory_since_format_4(&building, FORMAT_6);
+    expect(&building, &SITE_SINCE_FORMAT_5);
+    expect(&building, &SITE_SINCE_FORMAT_6);
+}
+
+#[test]
 fn backup_of_format_3_is_imported() {
     import_backup(&Building::new(1), FORMAT_3, "");
 }
@@ -80,20 +92,14 @@ fn backup_of_format_4_is_imported() {
 
 #[test]
 fn backup_of_format_5_also_restores_songs_sounds_the_address_and_separate_streams() {
+    import_backup_since_format_5(&Building::new(1), FORMAT_5);
+}
+
+#[test]
+fn backup_of_format_6_also_restores_the_guest_networks() {
     let building = Building::new(1);
-    // The song is on another computer and at another path, so only the backup's description of it can find it.
-    building.write_song("stick/second.wav", 5, SONG_HZ);
-    let library = format!("--library {}", building.lan.path("stick"));
-    let _room = import_backup(&building, FORMAT_5, &library);
-    expect(&building, &SITE_SINCE_FORMAT_4);
-    expect(&building, &SITE_SINCE_FORMAT_5);
-    let address = format!("{}.local", stored_site_id(FORMAT_5));
-    expect(&building, &[("rooms --json", &address)]);
-    expect(&building, &[("playlist show Retired", "third")]);
-    expect(&building, &[("playlist show Favourites", "second")]);
-    ring_last_orders(&building);
-    building.run(0, "playlist play Favourites");
-    wait_until("the playlist's song", || has_played(&building, SONG_HZ));
+    let _room = import_backup_since_format_5(&building, FORMAT_6);
+    expect(&building, &SITE_SINCE_FORMAT_6);
 }
 
 #[test]
@@ -109,6 +115,11 @@ fn exported_timetable_of_format_4_is_imported() {
 #[test]
 fn exported_timetable_of_format_5_is_imported() {
     import_timetable(FORMAT_5);
+}
+
+#[test]
+fn exported_timetable_of_format_6_is_imported() {
+    import_timetable(FORMAT_6);
 }
 
 fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) {
@@ -203,6 +214,24 @@ fn import_backup(building: &Building, fixture: &str, flags: &str) -> Process {
     building.run(0, &format!("site import {fixture}/site.json"));
     expect(building, &SITE);
     expect(building, &RULES);
+    room
+}
+
+/// Like [`import_backup`], and checks the songs, the sounds, the address and separate streams.
+fn import_backup_since_format_5(building: &Building, fixture: &str) -> Process {
+    // The song is on another computer and at another path, so only the backup's description of it can find it.
+    building.write_song("stick/second.wav", 5, SONG_HZ);
+    let library = format!("--library {}", building.lan.path("stick"));
+    let room = import_backup(building, fixture, &library);
+    expect(building, &SITE_SINCE_FORMAT_4);
+    expect(building, &SITE_SINCE_FORMAT_5);
+    let address = format!("{}.local", stored_site_id(fixture));
+    expect(building, &[("rooms --json", &address)]);
+    expect(building, &[("playlist show Retired", "third")]);
+    expect(building, &[("playlist show Favourites", "second")]);
+    ring_last_orders(building);
+    building.run(0, "playlist play Favourites");
+    wait_until("the playlist's song", || has_played(building, SONG_HZ));
     room
 }
 

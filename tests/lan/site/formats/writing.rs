@@ -1,12 +1,12 @@
-//! How the fixtures were made, with `LANRADIO_RELEASED` naming a build of their release. They must never change.
+//! How the newest fixture was made, with `LANRADIO_BINARY` naming a build of its release. A fixture never changes once it is written.
 
 use std::fs;
+use std::path::Path;
 
 use nix::sys::signal::Signal;
-use testkit::Process;
+use testkit::{Process, binary};
 
-use super::{FORMAT_3, FORMAT_4, FORMAT_5, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
-use crate::network::released::released_binary;
+use super::{FORMAT_6, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
 use crate::site::building::Building;
 
 const CALENDAR: &str = "\
@@ -24,33 +24,20 @@ END:VCALENDAR
 
 #[test]
 #[ignore = "writes the fixture"]
-fn format_3() {
-    write(FORMAT_3, |_, _| {});
-}
-
-#[test]
-#[ignore = "writes the fixture"]
-fn format_4() {
-    write(FORMAT_4, |building, rooms| {
-        add_format_4(FORMAT_4, building, rooms)
-    });
-}
-
-#[test]
-#[ignore = "writes the fixture"]
-fn format_5() {
-    write(FORMAT_5, |building, rooms| {
-        add_format_4(FORMAT_5, building, rooms);
-        building.output_of(&released_binary(), 0, "site separate-streams on");
+fn format_6() {
+    write(FORMAT_6, |building, rooms| {
+        add_format_4(FORMAT_6, building, rooms);
+        for line in ["site separate-streams on", "site networks 10.88.0.0/24"] {
+            building.output_of(binary(), 0, line);
+        }
     });
 }
 
 /// Adds an upload, bass and treble, a calendar, and a playlist whose song has left the library. Saves the site's id in `fixture`.
 fn add_format_4(fixture: &str, building: &Building, [terrace, bar]: [&Process; 2]) {
-    let old = released_binary();
     let rescan = |songs: usize| {
         building.post(1, bar, "library/rescan", "{}".into());
-        building.wait_output(&old, 0, "rooms --json", &format!(r#""songs":{songs}"#));
+        building.wait_output(binary(), 0, "rooms --json", &format!(r#""songs":{songs}"#));
     };
     building.write_song("jingle.wav", 1, UPLOAD_HZ);
     let jingle = fs::read(building.lan.path("jingle.wav")).unwrap();
@@ -64,29 +51,29 @@ fn add_format_4(fixture: &str, building: &Building, [terrace, bar]: [&Process; 2
         "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party",
         "playlist add Retired third",
     ] {
-        building.output_of(&old, 0, line);
+        building.output_of(binary(), 0, line);
     }
     fs::remove_file(building.lan.path("music/third.wav")).unwrap();
     rescan(3);
-    fs::write(format!("{fixture}/site-id"), site_id(building, &old)).unwrap();
+    fs::write(format!("{fixture}/site-id"), site_id(building, binary())).unwrap();
 }
 
 /// Furnishes a café with a terrace and a bar, lets `extend` add to it, and saves the terrace's data in the folder `fixture`.
 fn write(fixture: &str, extend: impl FnOnce(&Building, [&Process; 2])) {
+    assert!(!Path::new(fixture).join("state").exists());
     let building = Building::new(2);
-    let old = released_binary();
     building.write_song("music/Jazz/first.wav", 3, 400.0);
     building.write_song("music/Jazz/second.wav", 5, SONG_HZ);
     building.write_song("closing.wav", 1, SOUND_HZ);
     let listen = |host, name, flags: &str| {
         let line = format!("listen --resident --clock trusted --output null {flags}");
-        building.start_program(&old, host, name, &line)
+        building.start(host, name, &line)
     };
     let terrace = listen(0, "terrace", "");
     let id = building.wait_online(0, 1)[0]["id"].take();
     let library = building.lan.path("music");
     let bar = listen(1, "bar", &format!("--name Bar --library {library}"));
-    building.wait_output(&old, 0, "search second", "second");
+    building.wait_output(binary(), 0, "search second", "second");
     for line in [
         &format!("rooms rename {} Terrace", id.as_str().unwrap()),
         "site name Café_Luna",
@@ -103,17 +90,17 @@ fn write(fixture: &str, extend: impl FnOnce(&Building, [&Process; 2])) {
         "repeat all",
         "playlist save Favourites",
     ] {
-        building.output_of(&old, 0, line);
+        building.output_of(binary(), 0, line);
     }
     terrace.wait_event_that("track", |track| track["title"] == "second");
-    building.output_of(&old, 0, "pause");
+    building.output_of(binary(), 0, "pause");
     fs::create_dir_all(fixture).unwrap();
     extend(&building, [&terrace, &bar]);
     for line in [
         &format!("site export {fixture}/site.json"),
         &format!("schedule export {fixture}/timetable.csv"),
     ] {
-        building.output_of(&old, 0, line);
+        building.output_of(binary(), 0, line);
     }
     terrace.wait_events("stats", terrace.events_named("stats").len() + 12);
     terrace.signal(Signal::SIGTERM);
