@@ -24,7 +24,7 @@ impl Meter {
     /// A meter for samples at `rate` Hz.
     pub(crate) fn new(rate: u32) -> Meter {
         Meter {
-            loudness: EbuR128::new(2, rate, Mode::I | Mode::HISTOGRAM).ok(),
+            loudness: stereo_meter(rate, Mode::I | Mode::HISTOGRAM),
             peak: 0.0,
         }
     }
@@ -33,7 +33,7 @@ impl Meter {
     pub(crate) fn add(&mut self, samples: &[f32]) {
         self.peak = self.peak.max(peak_of(samples));
         self.loudness
-            .take_if(|meter| meter.add_frames_f32(samples).is_err());
+            .take_if(|meter| meter.add_frames_f32(samples).inspect_err(report).is_err());
     }
 
     /// The level of all samples so far.
@@ -60,7 +60,7 @@ impl BlockMeter {
     /// A meter for the first `block_ms` of every `interval_ms`. A block lasts at most 400 ms.
     pub(super) fn new(block_ms: u32, interval_ms: u32) -> BlockMeter {
         BlockMeter {
-            filter: EbuR128::new(2, SAMPLE_RATE, Mode::M).ok(),
+            filter: stereo_meter(SAMPLE_RATE, Mode::M),
             block_ms,
             interval_ms,
             position: 0,
@@ -102,6 +102,15 @@ impl SoundMeter {
         blocks.retain(|lufs| *lufs > SILENCE_LUFS);
         blocks
     }
+}
+
+fn stereo_meter(rate: u32, mode: Mode) -> Option<EbuR128> {
+    EbuR128::new(2, rate, mode).inspect_err(report).ok()
+}
+
+/// Logs the failure of a meter. The sound still plays, so no command fails.
+fn report(error: &ebur128::Error) {
+    tracing::warn!("cannot measure the loudness, so this sound is not levelled: {error}");
 }
 
 /// Converts a loudness to a power, which can be averaged.

@@ -71,8 +71,11 @@ impl Responder {
         let (goodbyes, goodbye) = watch::channel(Vec::new());
         let task_link = link.clone();
         let running = event_loop.run(|| async move {
-            if let Ok(socket) = UdpSocket::from_std(socket.into()) {
-                respond(&socket, &task_link, offers, &goodbyes).await;
+            match UdpSocket::from_std(socket.into()) {
+                Ok(socket) => respond(&socket, &task_link, offers, &goodbyes).await,
+                Err(error) => {
+                    tracing::warn!("phones will not discover this computer automatically: {error}");
+                }
             }
         });
         Ok(Responder {
