@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks what a release promises: nodes of earlier releases play along, the API matches its description, Home Assistant controls
+# Checks what a release promises: the API matches its description, Home Assistant controls
 # a site, the manual builds, and every package installs and plays. A second run on the same commit skips the steps that have passed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -9,23 +9,6 @@ cd "$(dirname "$0")/.."
 . scripts/checklist.sh
 
 work=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release-check
-
-make_workspace() { # make_workspace MANIFEST: or cargo would take an early release for a stray member of our workspace
-    grep -qx '\[workspace\]' "$1" || printf '\n[workspace]\n' >>"$1"
-}
-
-build_release() { # build_release COMMIT: a release never changes, so its program is kept for the next run
-    [ ! -x "$work/lanradio-$1" ] || return 0
-    rm -rf "$work/source" && mkdir -p "$work/source" &&
-        git archive "$1" | tar -xm -C "$work/source" &&
-        make_workspace "$work/source/Cargo.toml" &&
-        cargo build --locked --manifest-path "$work/source/Cargo.toml" --target-dir "$work/target" &&
-        cp "$work/target/debug/lanradio" "$work/lanradio-$1"
-}
-
-with_release() { # with_release COMMIT FILTER: mixed stations of that build and this one
-    build_release "$1" && LANRADIO_RELEASED=$work/lanradio-$1 lan_tests released -E "$2"
-}
 
 with_passphrase() {
     LANRADIO_LOCKED=1 lan_tests locked
@@ -59,12 +42,6 @@ add_step oldest-rust make --no-print-directory check-oldest-rust
 add_step quick-tests make --no-print-directory test TEST_PROFILE=dev
 add_step macos make --no-print-directory check-macos
 add_step fuzz-build scripts/fuzz.sh 0
-# Each release has tests of its own: 0.1.0 has no passphrases, and the site came with 0.1.2.
-add_step with-0.1.0 with_release 6c19b42 'not test(/mixed_site/)'
-add_step with-0.1.1 with_release b316df9 'test(/released::/) - test(/mixed_site/)'
-add_step with-0.1.2 with_release 16134ff4 'test(/network::released::|mixed_site/)'
-add_step with-0.1.3 with_release 7690fc6e 'test(/network::released::|mixed_site/)'
-add_step with-0.1.4 with_release 3679182e 'test(/network::released::|mixed_site/)'
 add_step passphrase with_passphrase
 add_step pipewire scripts/with-pipewire.sh bash -c '. scripts/steps.sh; lan_tests pipewire'
 add_step manual make --no-print-directory manual

@@ -20,7 +20,7 @@
 //!
 //! | in `src/` | contents |
 //! |---|---|
-//! | `compat` | The released public paths, such as `lanradio::app::send` |
+//! | `compat` | The paths that the examples use, such as `lanradio::app::send` |
 //! | `cli` | The command line: commands, flags, settings, help and exit codes |
 //! | `admin` | The `setup` and `doctor` commands |
 //! | `runtime` | A running node: it wires the features together, and connects them to the operating system |
@@ -44,12 +44,11 @@
 //!
 //! # Using this crate
 //!
-//! The documented modules keep working from release to release. [`wire`] reads and writes all datagrams, [`media`] encodes
-//! files and decodes frames, and [`time`] has the time types of both. [`app`] has the commands, such as [`app::send::run`] and
-//! [`app::listen::run`].
+//! [`app`] has the commands [`app::send::run`] and [`app::listen::run`], whose configuration also uses types from the hidden modules `io`
+//! and `playout`. [`media`] encodes files and decodes frames, [`wire`] reads and writes all datagrams, and [`time`] has the time types of both.
 //!
-//! The configuration and errors of [`app`] also use types from the hidden modules `io` and `playout`, as `examples/listen.rs` shows. The
-//! folders in the table are public only for the program and its tests, and may change.
+//! What the programs in `examples/` use keeps working from release to release. Everything else may change, including the folders in the table,
+//! which are public only for the program and its tests.
 
 mod compat;
 pub use compat::*;

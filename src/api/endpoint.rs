@@ -127,7 +127,7 @@ impl<I, R> Clone for Endpoint<I, R> {
     }
 }
 
-/// The fields of `input` that are set. The others are left out, because an older node refuses a field that it does not know.
+/// The fields of `input` that are set.
 pub(crate) fn set_fields(input: &impl Serialize) -> Map<String, Value> {
     let Ok(Value::Object(mut fields)) = serde_json::to_value(input) else {
         return Map::new();

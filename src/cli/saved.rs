@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use clap::{Arg, Args, Command, Subcommand};
+use clap::{Arg, ArgAction, Args, Subcommand};
 
 use super::args::{CommonArgs, Format};
 use super::examples::examples;
@@ -20,7 +20,6 @@ use crate::network::client::CommandClient;
 
 /// `lanradio playlist`.
 #[derive(Debug, Args)]
-#[command(args = ignored::<PlayFlags>())]
 pub struct PlaylistArgs {
     #[command(subcommand)]
     pub(super) action: Option<PlaylistAction>,
@@ -35,11 +34,10 @@ pub struct PlaylistArgs {
 #[derive(Debug, Subcommand)]
 pub(super) enum PlaylistAction {
     /// List the playlists.
-    #[command(visible_alias = "ls", args = ignored::<PlayFlags>())]
+    #[command(visible_alias = "ls")]
     #[command(before_help = examples(&[("playlist list", "the same as lanradio playlist")]))]
     List(Listing),
     /// List the songs of a playlist, with their numbers.
-    #[command(args = ignored::<PlayFlags>(), before_help = examples(&[("playlist show Morning", "its songs, with their numbers")]))]
     Show(Listing),
     /// Play a playlist now, ahead of the queue.
     #[command(visible_alias = "load", before_help = examples(&[
@@ -61,7 +59,7 @@ pub(super) enum PlaylistAction {
     ]))]
     Save(Songs),
     /// Append music from the library, or the queue.
-    #[command(visible_alias = "append", args = ignored::<Placement>().filter(|flag| flag.get_id() == "end"), before_help = examples(&[
+    #[command(visible_alias = "append", arg = end_flag(), before_help = examples(&[
         ("playlist add Morning take five", "a song from the library"),
         ("playlist add Morning", "the current and upcoming songs"),
     ]))]
@@ -92,14 +90,16 @@ pub(super) enum PlaylistAction {
         new_name: String,
     },
     /// Delete a playlist.
-    #[command(mut_arg("positions", |numbers| numbers.hide(true)))]
     #[command(before_help = examples(&[("playlist delete Morning", "its songs stay in the library")]))]
-    Delete(Removal),
+    Delete {
+        /// The playlist's name.
+        #[arg(value_name = "NAME")]
+        playlist: String,
+    },
 }
 
 /// `lanradio radio`.
 #[derive(Debug, Args)]
-#[command(args = ignored::<Placement>())]
 pub struct RadioArgs {
     #[command(subcommand)]
     pub(super) action: Option<RadioAction>,
@@ -114,7 +114,7 @@ pub struct RadioArgs {
 #[derive(Debug, Subcommand)]
 pub(super) enum RadioAction {
     /// List the radios.
-    #[command(visible_alias = "ls", args = ignored::<Placement>(), before_help = examples(&[("radio list", "the same as lanradio radio")]))]
+    #[command(visible_alias = "ls", before_help = examples(&[("radio list", "the same as lanradio radio")]))]
     List(Format),
     /// Play a radio now, ahead of the queue.
     #[command(before_help = examples(&[
@@ -166,7 +166,7 @@ pub(super) struct Songs {
     text: Vec<String>,
 }
 
-/// `lanradio playlist remove` and `delete`.
+/// `lanradio playlist remove`.
 #[derive(Debug, Args)]
 pub(super) struct Removal {
     /// The playlist's name.
@@ -232,9 +232,8 @@ pub(super) fn playlist(
             let chosen = saved::choose(client, &songs.playlist, &songs.text);
             saved::store(client, &songs.playlist, &AddToPlaylist(chosen))
         }
-        PlaylistAction::Remove(removal) | PlaylistAction::Delete(removal) => {
-            remove(removal, client)
-        }
+        PlaylistAction::Remove(removal) => remove(removal, client),
+        PlaylistAction::Delete { playlist } => delete(playlist, client),
         PlaylistAction::Move { playlist, from, to } => {
             let command = MoveInPlaylist {
                 name: playlist.clone(),
@@ -297,8 +296,7 @@ pub(super) fn radio(
 fn remove(removal: &Removal, client: &mut CommandClient<'_>) -> Result<(), AppError> {
     let name = &removal.playlist;
     if removal.positions.is_empty() {
-        let command = DeletePlaylist { name: name.clone() };
-        return saved::edit(client, &[command], &format!("deleted {name}"));
+        return delete(name, client);
     }
     // The last one goes first, so that the others keep their positions.
     let positions = BTreeSet::from_iter(&removal.positions).into_iter().rev();
@@ -313,6 +311,11 @@ fn remove(removal: &Removal, client: &mut CommandClient<'_>) -> Result<(), AppEr
     saved::edit(client, &commands, &line)
 }
 
+fn delete(name: &str, client: &mut CommandClient<'_>) -> Result<(), AppError> {
+    let command = DeletePlaylist { name: name.into() };
+    saved::edit(client, &[command], &format!("deleted {name}"))
+}
+
 impl Placement {
     fn when(&self, source: Sources<'_>) -> When {
         match (self.next, self.end) {
@@ -324,10 +327,12 @@ impl Placement {
     }
 }
 
-/// The flags of `A`, hidden, for an action on which they are harmless.
-fn ignored<A: Args>() -> impl Iterator<Item = Arg> {
-    let flags = Vec::from_iter(A::augment_args(Command::new("")).get_arguments().cloned());
-    flags.into_iter().map(|flag| flag.hide(true))
+/// `playlist add --end`, which asks for what the command does anyway.
+fn end_flag() -> Arg {
+    Arg::new("end")
+        .long("end")
+        .action(ArgAction::SetTrue)
+        .hide(true)
 }
 
 /// Converts a song's one-based number to its zero-based position.

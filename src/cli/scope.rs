@@ -57,14 +57,13 @@ fn of_command(command: &Command) -> Option<Refusal> {
             matches!(args.action, Some(LibraryAction::Forget)).then_some((BOTH, WHOLE_SITE))
         }
         Command::Playlist(args) => match &args.action {
-            Some(PlaylistAction::Remove(removal) | PlaylistAction::Delete(removal))
-                if removal.positions.is_empty() =>
-            {
-                Some((
-                    NAME,
-                    "give the numbers of songs instead, or omit the flag to delete the playlist",
-                ))
+            Some(PlaylistAction::Delete { .. }) => {
+                Some((NAME, "omit the flag to delete the playlist"))
             }
+            Some(PlaylistAction::Remove(removal)) if removal.positions.is_empty() => Some((
+                NAME,
+                "give the numbers of songs instead, or omit the flag to delete the playlist",
+            )),
             _ => None,
         },
         Command::Key(args) => match args.action? {

@@ -1,8 +1,7 @@
-//! The released public API, as re-exports and conversions.
+//! The public API that `examples/` shows, as re-exports and conversions.
 //!
-//! Programs written against a release must keep compiling, and `tests/released_paths.rs` names every path. Such programs build
-//! the structs with literals, so a released struct cannot gain a field. The program therefore has its own types, and never imports this
-//! module.
+//! Programs that follow the examples must keep compiling. They build the structs with literals, so these structs cannot gain a field. The
+//! program therefore has its own types, and never imports this module.
 
 pub mod app;
 
@@ -11,19 +10,10 @@ pub use lanradio_wire as wire;
 pub use lanradio_wire::time;
 
 #[doc(hidden)]
-pub use lanradio_core::{engine, playout};
+pub use lanradio_core::playout;
 
-/// The modules whose types appear in the configuration and errors of [`app`].
+/// The choice of a sound device, which is part of the configuration of [`app::listen`].
 #[doc(hidden)]
 pub mod io {
-    pub use lanradio_sys::{clock, interface, random, signals, sockets, thread};
-
-    pub use crate::base::event_loop;
-    pub use crate::base::key::{key_file, passphrase};
-    pub use crate::features::outlets::icecast;
     pub use crate::output::device::sound;
-    pub use crate::output::{pcm_stdout, wav};
-    pub use crate::server::{mpd as mpd_server, web as http_server};
-    pub use crate::sources::files::music_files;
-    pub use crate::sources::live::capture;
 }

@@ -22,7 +22,7 @@ const SAME_STOP: Duration = Duration::from_millis(500);
 
 /// The source of an announcement's voice.
 #[derive(Clone, Debug)]
-pub enum Speech {
+pub(crate) enum Speech {
     /// A recording; `-` is standard input.
     File(PathBuf),
     /// The input with this name, recorded until the command is stopped.

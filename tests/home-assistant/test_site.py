@@ -1,11 +1,8 @@
 """The site's own entities, and rooms that come and go."""
 
-import copy
-import importlib
-
 import pytest
 
-from assistant import COMPONENTS, ActionError
+from assistant import ActionError
 from waiting import until
 
 PROBLEM = "binary_sensor.lanradio_problem"
@@ -105,18 +102,6 @@ def test_diagnostics_have_the_rooms_but_no_password(ha, building):
     names = {room["name"] for room in report["data"]["site"]["rooms"]}
     assert names == {box.name for box in building.boxes}
     assert not building.passphrase or building.hall.password not in str(report)
-
-
-def test_room_of_a_release_before_sites_is_left_out(building, monkeypatch):
-    monkeypatch.syspath_prepend(COMPONENTS / "lanradio")
-    building.power_on()
-    report = building.hall.get("site")
-    names = [room["name"] for room in report["rooms"]]
-    old = copy.deepcopy(report["rooms"][0]) | {"name": "attic"}
-    old["speakers"][0]["outdated"] = True
-    report["rooms"].append(old)
-    site = importlib.import_module("api").Site.from_json(report)
-    assert [room.name for room in site.rooms] == names
 
 
 def test_switch_silences_todays_bells(ha, building):

@@ -1,4 +1,4 @@
-// Opening hours, as the site reports them, and the way back to their music. An older node reports none.
+// Opening hours, as the site reports them, and the way back to their music.
 
 /** @import { Action } from './store.js' */
 /** @import { Room } from './types.js' */

@@ -93,7 +93,7 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
     });
   };
   let response = await send(isCached && !isVisiting());
-  // The site's name can pass to another node between the nonce and the request, and an older node does not know the header.
+  // The site's name can pass to another node between the nonce and the request.
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return withProgress(response, timer.progress);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });

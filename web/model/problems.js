@@ -22,8 +22,8 @@ const OF_TIMETABLE = [
 /** The part of a remedy that names a command, or sends the reader to the web page. */
 const COMMAND = /( [io]n the web page('s settings)?,? or|, probably)? with lanradio [^,;.]*|[;.] lanradio library shows the paths/gi;
 
-/** @param {Problem} problem That of an older node has no level. */
-export const isUrgent = ({ level, code }) => (level ? level === 'urgent' : !OF_LIBRARY.includes(code));
+/** @param {Problem} problem */
+export const isUrgent = ({ level }) => level === 'urgent';
 
 /**
  * The tab that lists a note; null if it appears beside its room or station.

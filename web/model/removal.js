@@ -1,7 +1,6 @@
 // Removal of a dead computer's speaker, and of music folders that are away.
 //
-// The page must never remove more folders than it has shown. A node of release 0.1.3 ignores `computer` and removes all that are away,
-// and the page can fail over to such a node at any time.
+// The page must never remove more folders than it has shown.
 
 /** @import { Source, Speaker } from './types.js' */
 
@@ -12,7 +11,7 @@ import { get, post, withId } from './requests.js';
  * What the library would lose.
  * @typedef {object} Loss
  * @property {Source[]} sources
- * @property {number | null} songs How many songs no other folder has. Null from an older node, whose `sources` are those of all computers.
+ * @property {number} songs How many songs no other folder has.
  */
 
 /**
@@ -20,14 +19,8 @@ import { get, post, withId } from './requests.js';
  * @returns {Promise<Loss>}
  */
 export async function readLoss(computer) {
-  try {
-    const { sources, total } = await call(get('library/away', { computer, limit: 1 }));
-    return { sources, songs: total };
-  } catch (error) {
-    if (!(error instanceof Refusal && error.status === 404)) throw error;
-    const { sources } = await call(get('library'));
-    return { sources: sources.filter(source => !source.available), songs: null };
-  }
+  const { sources, total } = await call(get('library/away', { computer, limit: 1 }));
+  return { sources, songs: total };
 }
 
 /** @param {Loss} loss */
@@ -52,12 +45,12 @@ export async function forgetFolders(computer, shown) {
 }
 
 /**
- * Removes an offline speaker with the folders of its computer. An older node cannot single those out, so there they stay.
+ * Removes an offline speaker with the folders of its computer.
  * @param {Speaker} speaker
  * @param {string} computer
  * @param {Loss} shown
  */
 export async function removeComputer({ id }, computer, shown) {
-  if (shown.songs !== null) await forgetFolders(computer, shown);
+  await forgetFolders(computer, shown);
   await call(withId(post('site/remove', { room: id })));
 }

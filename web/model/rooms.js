@@ -93,14 +93,8 @@ const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(sp
  * @returns {Volume}
  */
 export function volumeOfRoom(room) {
-  // A room with an earlier release can be reached only through its station.
-  const isOutdated = room.speakers.some(speaker => speaker.outdated);
-  const requestFor = (/** @type {Level} */ level) =>
-    isOutdated
-      ? toStation(post('volume', { room: room.name, ...level }), findStation(room.station))
-      : post('site/volume', { room: room.id, ...level });
   /** @type {(level: Level, fields: Partial<Room>) => unknown} */
-  const send = (level, fields) => command(requestFor(level), { lane: room.id, apply: setting(room, fields) });
+  const send = (level, fields) => command(post('site/volume', { room: room.id, ...level }), { lane: room.id, apply: setting(room, fields) });
   return {
     name: room.name,
     lane: room.id,

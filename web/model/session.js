@@ -4,7 +4,7 @@ import { call } from './node.js';
 import { get } from './requests.js';
 import { state, update } from './store.js';
 
-/** Where the node sees this browser. An older node does not say. */
+/** Where the node sees this browser. */
 export const client = { address: '', network: '' };
 
 /** Asks the node. Throws if it does not let this browser in. */

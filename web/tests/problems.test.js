@@ -12,8 +12,6 @@ import { partial, room, show } from './support/site.js';
 const problem = (code, fields) => partial({ code, room: null, station: null, ...fields });
 
 test('without a level, only the problems of the library are notes', () => {
-  assert.ok(isUrgent(problem('room_offline')));
-  assert.ok(!isUrgent(problem('files_left_out')));
   assert.ok(isUrgent(problem('folder_unavailable', { level: 'urgent' })));
   assert.ok(!isUrgent(problem('room_offline', { level: 'note' })));
 });

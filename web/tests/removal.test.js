@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { forgetFolders, removeComputer } from '../model/removal.js';
+import { forgetFolders } from '../model/removal.js';
 import { replaceableBy } from '../model/settings/site.js';
 import { fakeNode, partial, room, show } from './support/site.js';
 
@@ -30,10 +30,4 @@ test('a folder that was not shown stops the removal', async () => {
   const requests = fakeNode({ sources: [source('/a'), source('/b')], total: 0 });
   await assert.rejects(forgetFolders('Bar', { sources: [source('/a')], songs: 0 }), /has changed/);
   assert.deepEqual(requests, [['library/away?computer=Bar&limit=1', {}]]);
-});
-
-test('an older node removes only the speaker', async () => {
-  const requests = fakeNode();
-  await removeComputer(speaker(false), 'Bar', { sources: [source('/a')], songs: null });
-  assert.deepEqual(requests, [['site/remove', { room: 'speaker' }]]);
 });

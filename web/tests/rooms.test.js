@@ -33,13 +33,6 @@ test('a slider sends only its last waiting value', async () => {
   assert.deepEqual(requests, [['site/volume', { room: 'bar', percent: 30 }]]);
 });
 
-test('a room with an earlier release is reached through its station', async () => {
-  show({ stations: [station(null), station('Jazz')] });
-  const requests = fakeNode();
-  await volumeOfRoom(room('Bar', { station: 'Jazz', speakers: [partial({ outdated: true })] })).setMuted(true);
-  assert.deepEqual(requests, [['stations/Jazz/volume', { room: 'Bar', muted: true }]]);
-});
-
 test('a station is as loud as its loudest room that is online', () => {
   show({ rooms: [room('A'), room('B', { volume_percent: 70 }), room('C', { volume_percent: 90, online: false })] });
   assert.equal(volumeOfStation(state.site, station(null))?.percent, 70);

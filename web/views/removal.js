@@ -48,10 +48,7 @@ function ComputerForm({ name, computer, speaker }) {
     if (state.route[0] === 'settings' && state.route[2] === speaker.id) replace('settings');
     return true;
   };
-  const folders =
-    loss.songs === null
-      ? html`<p>Its music folders stay in the library. Remove them afterwards, on the Library tab.</p>`
-      : [folderList(loss.sources), lostSongs(computer, loss.songs)];
+  const folders = [folderList(loss.sources), lostSongs(computer, loss.songs)];
   return html`<${Form} class="long" verb="Remove it" submit=${remove}>
     <p class="note">If you plan to replace its computer, do not remove it: a new one with the same name can take over its settings.</p>
     ${loss.sources.some(source => isSameName(source.computer, computer)) ? folders : html`<p>No songs will be gone.</p>`}
@@ -71,11 +68,7 @@ function FoldersForm({ computer }) {
   };
   return html`<${Form} class="long" verb=${sources.length > 1 ? 'Remove all of them' : 'Remove it'} submit=${remove}>
     ${folderList(sources)}
-    ${
-      songs === null
-        ? html`<p>This page’s computer runs an older lanradio, which removes the unavailable folders of all computers at once.</p>`
-        : lostSongs(computer, songs)
-    }
+    ${lostSongs(computer, songs)}
   <//>`;
 }
 

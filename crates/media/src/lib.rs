@@ -58,10 +58,5 @@ pub mod text;
 #[doc(hidden)]
 pub mod voice;
 
-/// The names under which [`frame_store`] was first released.
-pub mod library {
-    pub use crate::frame_store::{FrameStore as Library, Kept, WholeTrack};
-}
-
 /// The sample rate of a `Source`'s output and of all later stages, in Hz.
 pub const SAMPLE_RATE: u32 = 48_000;

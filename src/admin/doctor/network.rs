@@ -105,10 +105,7 @@ pub(super) fn judge(
             );
             continue;
         }
-        let is_first_release = other.check_tcp(findings);
-        if is_first_release {
-            continue;
-        }
+        other.check_tcp(findings);
         if others::is_another(at.ip(), transport) {
             other.check_paths(findings);
             other.check_quality(buffer, findings);
@@ -206,38 +203,26 @@ struct Other<'a> {
 }
 
 impl Other<'_> {
-    /// Tests the node's TCP port. Returns true if the node runs release 0.1.0, which neither serves `/nonce` nor answers pings.
-    fn check_tcp(&self, findings: &mut Findings) -> bool {
+    /// Tests the node's TCP port.
+    fn check_tcp(&self, findings: &mut Findings) {
         let who = &self.who;
         let port = self.node.http_port;
         if port == 0 || self.transport.system.signals.stop_asked() {
-            return false;
+            return;
         }
         let mut tries = (0..TCP_TRIES).map(|_| {
             http_client::nonce(self.transport.home(), at_port(self.at, port), TCP_TIMEOUT)
         });
-        match tries.find(|answer| !matches!(answer, Err(FetchError::Failed { .. }))) {
-            Some(Err(FetchError::Refused { status: 404, .. })) => {
-                findings.problem(
-                    "version",
-                    format!("{who} runs an older version of lanradio, which `doctor` cannot test"),
-                    "update lanradio on that computer",
-                );
-                return true;
-            }
-            Some(_) => {}
-            None => {
-                let text = format!(
-                    "{who} does not answer on TCP port {port}: a firewall prevents other computers from copying its music"
-                );
-                findings.problem(
-                    "firewall",
-                    text,
-                    &firewall::advice_for_another(self.transport.group.port()),
-                );
-            }
+        if tries.all(|answer| matches!(answer, Err(FetchError::Failed { .. }))) {
+            let text = format!(
+                "{who} does not answer on TCP port {port}: a firewall prevents other computers from copying its music"
+            );
+            findings.problem(
+                "firewall",
+                text,
+                &firewall::advice_for_another(self.transport.group.port()),
+            );
         }
-        false
     }
 
     fn check_paths(&self, findings: &mut Findings) {

@@ -33,7 +33,7 @@ struct Room {
     addr: String,
     role: Option<String>,
     listens: Option<bool>,
-    /// `multicast` or `unicast`; `None` for the leader and for nodes of older releases.
+    /// `multicast` or `unicast`; `None` for the leader.
     delivery: Option<String>,
 }
 

@@ -77,7 +77,7 @@ impl Group {
     };
 }
 
-/// A field that clients of earlier releases may send, and without which the change is neither wider nor different.
+/// A field that clients may send, and without which the change is neither wider nor different.
 #[derive(Clone, Copy)]
 pub(crate) enum Ignored {
     /// These fields, with any value.

@@ -79,10 +79,10 @@ pub(crate) async fn long_json(mut list: JsonList) -> Response {
     content(JSON, Body::from_stream(pieces))
 }
 
-/// The response to an unknown path. Released command-line clients look for the first three words of this message.
+/// The response to an unknown path.
 pub(crate) async fn no_such_path() -> Response {
     refused(
         ErrorCode::NoSuchPath,
-        "no such path; see GET /status, /programme, /api/v1/queue, /tracks/{id} and /tracks/{id}.opus",
+        "no such path; the routes are listed in /api/v1/openapi.json",
     )
 }

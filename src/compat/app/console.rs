@@ -64,7 +64,7 @@ impl console::Console for Adapter<'_> {
     }
 
     fn status(&mut self, status: &console::Status<'_>) {
-        // The released status has no field for the pause.
+        // This status has no field for the pause.
         let prefix = if status.is_paused { "paused: " } else { "" };
         self.0.status(&Status {
             title: &format!("{prefix}{}", status.title),

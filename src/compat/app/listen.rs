@@ -41,60 +41,19 @@ pub struct ListenConfig {
     pub cache_bytes: u64,
 }
 
-/// The settings for a room's maximum and initial volume.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Room {
-    /// The maximum volume in per cent, which no request can exceed.
-    pub most: u16,
-    /// Whether the volume is stored for the next run.
-    pub remembers: bool,
-    /// Whether the room starts at the configured volume instead of the stored one.
-    pub ignores_stored: bool,
-}
-
-impl Default for Room {
-    fn default() -> Room {
-        Room {
-            most: MAX_VOLUME,
-            remembers: false,
-            ignores_stored: true,
-        }
-    }
-}
-
 /// Listens until Ctrl-C or a failure, or with `once` until the music ends.
 ///
 /// # Errors
 /// If the node cannot start, no station is heard in time, or the output fails.
 pub fn run(config: &ListenConfig, console: &mut dyn Console) -> Result<(), AppError> {
-    in_room(
-        config,
-        &Target::default(),
-        Room::default(),
-        &Remotes::default(),
-        console,
-    )
-}
-
-/// Like `run`, with a choice of station, remote controls, and a room whose volume is limited and remembered.
-///
-/// # Errors
-/// If the node cannot start, no station is heard in time, or the output fails.
-pub fn in_room(
-    config: &ListenConfig,
-    target: &Target,
-    room: Room,
-    remotes: &Remotes,
-    console: &mut dyn Console,
-) -> Result<(), AppError> {
-    let mut site = room.site();
+    let mut site = SiteOptions::default();
     if config.delay_us != 0 {
         site.room = site.room.with(&DELAY, Value::Number(config.delay_us));
     }
     let settings = Settings {
         network: config.common.network(),
         output: config.output.clone(),
-        volume: room.volume(config.volume),
+        volume: fixed_volume(config.volume),
         once: config.once,
         timeout: config.timeout,
         buffer: config.buffer,
@@ -104,26 +63,18 @@ pub fn in_room(
         cache_bytes: config.cache_bytes,
         bitrate_kbps: None,
         amplifier: None,
-        remotes: remotes.clone(),
+        remotes: Remotes::default(),
         site,
     };
-    listen::run(settings, target, &mut Adapter(console))
+    listen::run(settings, &Target::default(), &mut Adapter(console))
 }
 
-impl Room {
-    pub(super) fn volume(self, percent: u16) -> VolumeSettings {
-        VolumeSettings {
-            percent,
-            max_percent: self.most,
-            remembers: self.remembers,
-            ignores_stored: self.ignores_stored,
-        }
-    }
-
-    pub(super) fn site(self) -> SiteOptions {
-        SiteOptions {
-            max_volume: (self.most < MAX_VOLUME).then_some(self.most),
-            ..SiteOptions::default()
-        }
+/// A room that always starts at `percent`, and stores no volume.
+pub(super) fn fixed_volume(percent: u16) -> VolumeSettings {
+    VolumeSettings {
+        percent,
+        max_percent: MAX_VOLUME,
+        remembers: false,
+        ignores_stored: true,
     }
 }

@@ -4,8 +4,6 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use crate::network::transport::NetworkConfig;
-#[doc(inline)]
-pub use crate::network::transport::{Left, Moved};
 
 /// The settings that every command accepts.
 #[derive(Clone, Debug)]

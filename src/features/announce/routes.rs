@@ -187,7 +187,7 @@ impl Command for CancelBody {
         let cancelled = match join(in_stream, clips).await {
             (Ok(count), Ok(clips)) => count + clips,
             // There was only a clip to cancel.
-            (Err(error), Ok(clips)) if clips > 0 && error != RequestError::CannotCancel => clips,
+            (Err(_), Ok(clips)) if clips > 0 => clips,
             (in_stream, _) => in_stream?,
         };
         Ok(Cancelled {
@@ -236,12 +236,8 @@ async fn cancel_in_stream(
             .await
         {
             Ok(_) => cancelled += 1,
-            // Either the announcement has just ended, or the leader looks for the id only among its songs.
-            Err(RequestError::Command(Refusal::NoSuchSong)) => {
-                if list().await?.contains(&id) {
-                    return Err(RequestError::CannotCancel);
-                }
-            }
+            // The announcement has just ended.
+            Err(RequestError::Command(Refusal::NoSuchSong)) => {}
             Err(error) => return Err(error),
         }
     }

@@ -5,19 +5,16 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use super::file::{self, LATER_TABLES, MAX_BACKUP_BYTES};
+use super::file::{self, MAX_BACKUP_BYTES};
 use super::routes::{EXPORT, IMPORT};
 use super::stored;
 use crate::base::error::AppError;
 use crate::base::export_file::{self, Readers};
 use crate::features::site::commands::{warn_unless_applied, warn_unless_stored};
-use crate::features::site::routes::SITE;
 use crate::network::client::{ClientError, CommandClient};
 use lanradio_sys::terminal::sanitize;
-
-const OLDER_NODE: &str = "an older lanradio has answered, which leaves out the sounds, the titles of the playlists' songs and the web page's address; update it, and run this command again";
 
 /// Writes a backup to `path`, or returns it, and says what it leaves out. If no node is running, it comes from this computer's disk.
 ///
@@ -38,7 +35,6 @@ pub(crate) fn export(
         Err(error) => return Err(error.into()),
     };
     match file::parse(text.as_bytes()).map(|backup| backup.left_out) {
-        Ok(notes) if notes.is_empty() => client.console.warn(OLDER_NODE),
         Ok(notes) => notes.values().for_each(|note| client.note(note)),
         Err(error) => client.warn_of(&[format!(
             "this computer could not restore the backup: {error}"
@@ -70,14 +66,9 @@ pub(crate) fn import(client: &mut CommandClient<'_>, path: Option<&Path>) -> Res
         |error: &dyn Display| AppError::Files(sanitize(&format!("cannot import {name}: {error}")));
     let text = read(path).map_err(|error| failed(&error))?;
     file::parse(text.as_bytes()).map_err(|error| failed(&error))?;
-    let mut tables: Map<String, Value> =
-        serde_json::from_str(&text).map_err(|error| failed(&error))?;
+    let tables: Value = serde_json::from_str(&text).map_err(|error| failed(&error))?;
     drop(text);
-    if LATER_TABLES.iter().any(|table| tables.contains_key(*table)) && is_node_older(client)? {
-        tables.retain(|table, _| !LATER_TABLES.contains(&table.as_str()));
-        client.console.warn(OLDER_NODE);
-    }
-    let restored = client.call(IMPORT, &tables.into())?;
+    let restored = client.call(IMPORT, &tables)?;
     client.note(&format!("restored the backup from {name}"));
     client.warn_of(&restored.missing);
     warn_unless_applied(restored.done, client.console);
@@ -99,10 +90,4 @@ fn read(path: Option<&Path>) -> io::Result<String> {
         });
     }
     Ok(encoding_rs::UTF_8.decode(&bytes).0.into_owned())
-}
-
-/// Whether the node that answers refuses the [`LATER_TABLES`]. They came with the site's `former_ids`.
-fn is_node_older(client: &mut CommandClient<'_>) -> Result<bool, AppError> {
-    let site: Value = client.call(SITE.responding(), &())?;
-    Ok(site.get("former_ids").is_none())
 }

@@ -1,7 +1,7 @@
 //! The format of a backup: JSON, with one object for each table and each row.
 //!
-//! The songs and sounds have the same shape as the document's tables, with values that fit a field. So scripts and the commands of earlier
-//! releases can still read a backup and pass it on.
+//! The songs and sounds have the same shape as the document's tables, with values that fit a field. So a script can read every
+//! table in the same way.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::contents::Contents;
 use super::values;
 use lanradio_catalog::{FormerSong, MAX_FORMER_SONGS};
-use lanradio_core::site::{ADDRESSES, MAX_FIELDS, Saved, TIMETABLE_TABLES};
+use lanradio_core::site::{MAX_FIELDS, Saved, TIMETABLE_TABLES};
 use lanradio_timetable::Timetable;
 use lanradio_timetable::sounds::{MAX_COPIES, Recording};
 use lanradio_wire::clip;
@@ -19,8 +19,6 @@ use lanradio_wire::site::{Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Value};
 
 /// The largest backup: full playlists and a full timetable, and the sounds in base64.
 pub(super) const MAX_BACKUP_BYTES: usize = 64 << 20;
-/// The tables that nodes before 0.1.4 refuse.
-pub(super) const LATER_TABLES: [&str; 4] = [ADDRESSES, LEFT_OUT, SONGS, SOUND_FILES];
 
 const FORMAT: u32 = 3;
 const LEFT_OUT: &str = "left_out";

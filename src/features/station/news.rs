@@ -46,7 +46,7 @@ pub struct Queue {
     pub unavailable: Unavailable,
     /// Whether there is a `clear`, `remove` or replacement to undo.
     pub can_undo: bool,
-    /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in; legacy leaders always list every song and omit it.
+    /// How `songs` relates to the whole queue. [`Queue::to_json`] fills it in.
     #[serde(flatten)]
     #[cfg_attr(test, schemars(with = "Extent"))]
     pub extent: Option<Extent>,
@@ -108,7 +108,7 @@ pub struct Room {
     pub muted: Option<bool>,
     /// Whether its playback is degraded: it has gaps, or no sound at all.
     pub suffers: bool,
-    /// How it receives the stream; none for the leader and for older releases.
+    /// How it receives the stream; none for the leader.
     pub delivery: Option<Delivery>,
 }
 

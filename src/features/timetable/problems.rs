@@ -38,8 +38,6 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
     let exists = |room: &str| speakers(view).any(|one| Rule::names(room, &one.name, one.info.id));
     let is_tuned = |station: &str| speakers(view).any(|speaker| speaker.needs(station));
     let bells = || rules.iter().filter(|rule| rule.sound().is_some());
-    let outdated = speakers(view)
-        .filter(|speaker| speaker.is_legacy() && rules.iter().any(|rule| addresses(rule, speaker)));
     let conditions = [
         situation.trusted_time().is_none().then(untrusted_clock),
         unknown_zone.map(|zone| {
@@ -91,24 +89,15 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
                 "add it on the web page or with lanradio schedule sound add FILE",
             )
         }),
-        list(outdated.map(|speaker| &*speaker.name)).map(|names| {
-            Condition::new(
-                Code::CannotRing,
-                format!("an older lanradio, which rings no bells and no alarm, runs in {names}"),
-                "update it",
-            )
-            .about("outdated")
-        }),
     ];
     conditions.into_iter().flatten().collect()
 }
 
 /// Warnings about the rooms in which the alarm cannot sound, for whoever is about to start it.
 pub(crate) fn of_alarm(view: &View) -> Vec<String> {
-    let reasons: [(Predicate<'_>, &str); 4] = [
+    let reasons: [(Predicate<'_>, &str); 3] = [
         (&|speaker| !speaker.is_online(), "offline"),
         (&|speaker| speaker.lacks_device, "no loudspeaker"),
-        (&SpeakerView::is_legacy, "older lanradio"),
         (
             &|speaker| is_limited_to_zero(speaker, view),
             "--max-volume 0",
@@ -189,16 +178,6 @@ pub(crate) fn of_single_song(music: &str, title: &str) -> Condition {
         format!("the timetable finds only one song for {music}, and repeats it: {title}"),
         format!("choose other music for the rule, or name the song as song:{title}"),
     )
-}
-
-/// The condition of music that the nodes of release 0.1.2 on these computers take for something else.
-pub(crate) fn of_misread_music(music: &str, kind: MusicKind, computers: &str) -> Condition {
-    Condition::new(
-        Code::MusicCannotStart,
-        format!("an older lanradio runs in {computers}, and may play other music than the {kind} {music}"),
-        "update it, or give the rule a folder or a saved playlist",
-    )
-    .about(format!("{kind}:{music}"))
 }
 
 /// The condition of a node that reports a rule's music as due and not started; `None` if the rule is gone.

@@ -50,9 +50,8 @@ pub(crate) struct Report {
     pub(crate) silent_days: Vec<Date>,
     /// The names of all day types.
     pub(crate) day_types: Vec<String>,
-    /// What the imports of calendars do with these titles. Release 0.1.2 lacks the field.
-    #[cfg_attr(test, schemars(with = "Vec<TitleChoice>"))]
-    pub(crate) title_choices: Option<Vec<TitleChoice>>,
+    /// What the imports of calendars do with these titles.
+    pub(crate) title_choices: Vec<TitleChoice>,
     /// The sounds that rules can name.
     pub(crate) sounds: Vec<Sound>,
     /// A sentence for each thing that keeps a rule from working.
@@ -251,7 +250,7 @@ impl Report {
                 .filter(|date| today.is_none_or(|today| *date >= today))
                 .collect(),
             day_types: day_types(table),
-            title_choices: Some(choices.collect()),
+            title_choices: choices.collect(),
             sounds: sounds(table),
             warnings: problems::of_timetable(situation)
                 .iter()

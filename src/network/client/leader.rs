@@ -1,6 +1,5 @@
 //! Requests to the leader of a command's station.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -10,19 +9,14 @@ use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::base::error::{AppError, BEHIND_BRIDGE};
-use crate::network::http_client::{self, FetchError, Home};
+use crate::network::http_client::FetchError;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 
-/// How long to wait for a station's heartbeat, and for its leader to serve a nonce.
+/// How long to wait for a station's heartbeat.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a request is retried while the leader does not answer.
 const RETRY_PERIOD: Duration = Duration::from_secs(6);
-
-/// The paths used by commands that release 0.1.0 already served.
-const FIRST_RELEASE_PATHS: [&str; 2] = ["/status", "/stop"];
-/// The path that cancels announcements. Leaders of 0.1.0 and 0.1.1 respond to it with 404.
-const CANCEL: &str = "/api/v1/announce/cancel";
 
 impl CommandClient<'_> {
     /// Asks the leader once. Returns `None` if Ctrl-C came before a station was heard.
@@ -86,9 +80,7 @@ impl CommandClient<'_> {
             )));
         }
         let response = self.send(request, at_port(from, port), Recipient::Leader);
-        response
-            .map(Some)
-            .map_err(|error| self.explain(error, request, &name))
+        response.map(Some).map_err(|error| explain(error, &name))
     }
 
     /// The error of a command that has heard no leader. Warns of the stations that the user may have meant.
@@ -109,77 +101,15 @@ impl CommandClient<'_> {
             interface: self.transport.interface().to_string(),
         }
     }
-
-    /// Words the failure of a request to the leader called `name`.
-    fn explain(&self, error: FetchError, request: &Request, name: &str) -> ClientError {
-        let path = request.target.split('?').next().unwrap_or_default();
-        match error {
-            FetchError::Failed { addr, why, .. } => ClientError::Silent(sanitize(&format!(
-                "{name} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {}?)",
-                addr.port()
-            ))),
-            FetchError::Refused {
-                status: 404, addr, ..
-            } if path == CANCEL || lacks_path(addr, path, self.transport.home()) => {
-                ClientError::refused(&format!(
-                    "{name} runs an older lanradio that does not support this command; update it"
-                ))
-            }
-            FetchError::Refused {
-                status: 400, why, ..
-            } => ClientError::NotUnderstood(sanitize(&why)),
-            error if FIRST_RELEASE_PATHS.contains(&path) => {
-                ClientError::refused(&error.to_string())
-            }
-            error => ClientError::refused(error.why()),
-        }
-    }
 }
 
-/// Whether a 404 from `node` means that it lacks `path`, as opposed to a missing song, room or station.
-///
-/// Only release 0.1.0 lacks paths, and it is also the only one that does not serve nonces.
-fn lacks_path(node: SocketAddr, path: &str, home: Home) -> bool {
-    !FIRST_RELEASE_PATHS.contains(&path)
-        && matches!(
-            http_client::nonce(home, node, DISCOVERY_TIMEOUT),
-            Err(FetchError::Refused { status: 404, .. })
-        )
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io::{BufRead, BufReader, Write};
-    use std::net::TcpListener;
-
-    use super::*;
-    use lanradio_sys::thread;
-
-    /// A node that responds to one request with this status and body.
-    fn node(status: u16, body: &'static str) -> SocketAddr {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let addr = listener.local_addr().unwrap();
-        let respond = move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            let mut head = BufReader::new(&stream).lines();
-            head.find(|line| line.as_ref().unwrap().is_empty());
-            let length = body.len();
-            let response = format!("HTTP/1.1 {status} X\r\ncontent-length: {length}\r\n\r\n{body}");
-            stream.write_all(response.as_bytes()).unwrap();
-        };
-        thread::spawn("node", respond).unwrap();
-        addr
-    }
-
-    #[test]
-    fn first_release_is_recognised_whatever_its_errors_say() {
-        let is_unknown = |addr, path| {
-            let media_port = u16::MAX;
-            lacks_path(addr, path, Home { addr, media_port })
-        };
-        let first = node(404, r#"{"error":"any wording"}"#);
-        assert!(!is_unknown(first, "/status"));
-        assert!(is_unknown(first, "/api/v1/queue"));
-        assert!(!is_unknown(node(200, "c0ffee"), "/api/v1/queue"));
+/// Words the failure of a request to the leader called `name`.
+fn explain(error: FetchError, name: &str) -> ClientError {
+    match error {
+        FetchError::Failed { addr, why, .. } => ClientError::Silent(sanitize(&format!(
+            "{name} is on air, but does not answer at {addr}: {why} (does a firewall there block TCP port {}?)",
+            addr.port()
+        ))),
+        error => ClientError::refused(error.why()),
     }
 }

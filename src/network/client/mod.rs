@@ -42,8 +42,6 @@ pub(crate) enum ClientError {
     NoNode(String),
     /// The node does not answer: a firewall blocks it, or it has just died.
     Silent(String),
-    /// The leader does not understand the request (HTTP 400), as when it is too old to know one of the fields.
-    NotUnderstood(String),
     /// Any other failure. A retry would not help.
     Other(AppError),
 }
@@ -165,9 +163,7 @@ impl ClientError {
 impl From<ClientError> for AppError {
     fn from(error: ClientError) -> AppError {
         match error {
-            ClientError::NoNode(text)
-            | ClientError::Silent(text)
-            | ClientError::NotUnderstood(text) => AppError::Refused(text),
+            ClientError::NoNode(text) | ClientError::Silent(text) => AppError::Refused(text),
             ClientError::Other(error) => error,
         }
     }

@@ -118,7 +118,7 @@ pub enum FetchError {
         path: String,
         /// The HTTP status.
         status: u16,
-        /// The error's code. Older releases send none.
+        /// The error's code, unless the response is not lanradio's.
         code: Option<ErrorCode>,
         /// The server's error message.
         why: String,
@@ -298,7 +298,7 @@ impl HttpClient {
 /// Fetches the nonce with which requests to `addr` must be signed. This request needs no signature.
 ///
 /// # Errors
-/// If the request fails. Release 0.1.0 answers 404.
+/// If the request fails.
 pub fn nonce(home: Home, addr: SocketAddr, timeout: Duration) -> Result<u128, FetchError> {
     fetch_nonce(Job::for_nonce(addr, timeout).route(Some(home), Duration::ZERO))
 }

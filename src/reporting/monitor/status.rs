@@ -232,7 +232,7 @@ pub enum Delivery {
 }
 
 impl Delivery {
-    /// The delivery to the node `id`, as far as `node` knows it. `None` for the leader, and for older releases, which do not report it.
+    /// The delivery to the node `id`, as far as `node` knows it. `None` for the leader.
     pub(crate) fn of(node: &Node, id: NodeId) -> Option<Delivery> {
         node.delivery_of(id).map(|delivery| match delivery {
             delivery::Delivery::Multicast => Delivery::Multicast,
@@ -264,7 +264,7 @@ pub(crate) struct NodeStatus {
     pub(crate) role: Role,
     /// Its position in the takeover order, from 0; null if it would not take over.
     pub(crate) rank: Option<usize>,
-    /// How it gets its sound; null for the leader, and for older releases.
+    /// How it gets its sound; null for the leader.
     pub(crate) delivery: Option<Delivery>,
     /// Its volume; null if it plays no sound, or has not reported yet.
     pub(crate) volume_percent: Option<u16>,

@@ -93,7 +93,7 @@ pub(crate) fn table(
     out + "\n" + &nodes
 }
 
-/// Whether the site's problems include a listener that the leader misses. They do not if the leader runs an earlier release.
+/// Whether the site's problems include a listener that the leader misses.
 fn is_listed(missing: &Missing, problems: &[Problem]) -> bool {
     problems.iter().any(|problem| {
         matches!(problem.code, Code::RoomOffline | Code::NoSignal)

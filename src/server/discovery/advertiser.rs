@@ -187,9 +187,7 @@ fn activity(transport: &Transport<impl Platform>, engine: &Engine, is_off: bool)
     }
     match node.leader().filter(|_| !node.is_leader_overdue()) {
         // A bridge passes on its leader's id, but does not answer queries.
-        Some((id, at)) => {
-            Activity::Following((id.is_current() && !node.is_behind_bridge()).then_some(at))
-        }
+        Some((_, at)) => Activity::Following((!node.is_behind_bridge()).then_some(at)),
         None if is_off => Activity::Following(None),
         None => Activity::Waiting,
     }

@@ -10,7 +10,6 @@ use crate::network::transport::{NetworkConfig, Transport};
 use crate::reporting::monitor::table::columns;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
-use lanradio_wire::control::{Message, State};
 use lanradio_wire::directory::Listing;
 
 /// Returns the list, as a table or as JSON. It shows what the stations report about themselves: no key is needed, and none is checked.
@@ -23,41 +22,8 @@ pub fn run(
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     let mut transport = Transport::begin(config, &Target::default(), Join::CONTROL, console)?;
-    let mut heard = None;
-    transport.survey(
-        |_| false,
-        |datagram| {
-            if let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes) {
-                heard = Some(beat).filter(|beat| !matches!(beat.state, State::Over(_)));
-            }
-        },
-    );
+    transport.survey(|_| false, |_| {});
     let mut stations: Vec<Station> = transport.directory.on_air().map(Station::of).collect();
-    // A leader of release 0.1.0 sends no listing, so its entry is built from its heartbeat.
-    if let Some(beat) = heard.filter(|beat| {
-        transport
-            .directory
-            .name_of(config.group, beat.station)
-            .is_none()
-    }) {
-        let (title, artist) = beat.tracks[0]
-            .clone()
-            .map(|song| (song.title, song.artist))
-            .unwrap_or_default();
-        let mut station = Station::of(&Listing {
-            name: String::new(),
-            group: config.group,
-            station: beat.station,
-            leader: beat.name,
-            title,
-            artist,
-            listeners: 0,
-            has_key: false,
-            is_over: false,
-        });
-        station.listeners = None;
-        stations.push(station);
-    }
     stations.sort_by_key(|station| station.name.as_deref().map(str::to_lowercase));
     Ok(if as_json {
         format!("{}\n", json!({ "stations": stations }))
@@ -77,7 +43,7 @@ struct Station {
     sent_by: String,
     title: String,
     artist: String,
-    listeners: Option<u64>,
+    listeners: u64,
     key: bool,
 }
 
@@ -90,7 +56,7 @@ impl Station {
             sent_by: sanitize(&listing.leader),
             title: sanitize(&listing.title),
             artist: sanitize(&listing.artist),
-            listeners: Some(listing.listeners.into()),
+            listeners: listing.listeners.into(),
             key: listing.has_key,
         }
     }
@@ -102,9 +68,7 @@ fn table(stations: &[Station]) -> String {
         [
             station.name.as_deref().unwrap_or("–").into(),
             station.group.clone(),
-            station
-                .listeners
-                .map_or("–".into(), |count| count.to_string()),
+            station.listeners.to_string(),
             if station.key { "yes" } else { "no" }.into(),
             title_of(&station.title, &station.artist),
         ]

@@ -3,31 +3,17 @@
 use std::sync::LazyLock;
 
 use axum::Router;
-use axum::body::Body;
-use axum::http::{HeaderMap, header};
+use axum::http::header;
 use axum::middleware::{from_fn, map_response};
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 
 use super::{auth, events, guard, limiter, openapi, page, proxy, visitors};
 use crate::api::code::ErrorCode;
-use crate::api::http::body::{MAX_COMMAND_BYTES, json_body};
-use crate::api::http::client::RouteClient;
-use crate::api::http::response::{HttpResult, JSON, content, error_json, no_such_path, refused};
+use crate::api::http::response::{JSON, content, error_json, no_such_path, refused};
 use crate::features::{announce, backup, library, outlets, saved, site, station, timetable};
 
 /// The longest error message from axum that is passed on.
 const MAX_REASON_BYTES: usize = 1_024;
-
-/// A `POST` to one of these paths that is no command gets 400, by which clients recognise an older release, and not 404.
-pub(super) const UNKNOWN_COMMANDS: [&str; 6] = [
-    "/api/v1/{command}",
-    "/api/v1/playlists/{command}",
-    "/api/v1/radios/{command}",
-    "/api/v1/schedule/{command}",
-    "/api/v1/site/{command}",
-    "/api/v1/stations/{station}/{command}",
-];
 
 /// Built for the first request, and shared by all servers. It holds no state, which travels in each request's extensions.
 pub(super) static ROUTER: LazyLock<Router> = LazyLock::new(router);
@@ -43,11 +29,7 @@ fn router() -> Router {
         map_response(proxy::unbuffer_streams),
         map_response(errors_as_json),
     );
-    UNKNOWN_COMMANDS
-        .iter()
-        .fold(Router::new(), |router, path| {
-            router.route(path, post(unknown_command))
-        })
+    Router::new()
         .merge(announce::routes::routes())
         .merge(library::routes::routes())
         .merge(outlets::routes::routes())
@@ -64,17 +46,10 @@ fn router() -> Router {
         .layer(layers)
 }
 
-async fn unknown_command(client: RouteClient, headers: HeaderMap, body: Body) -> HttpResult {
-    // A client that is still sending does not read the response.
-    json_body(&client, &headers, body, MAX_COMMAND_BYTES).await?;
-    let why = "unknown command; the commands are listed in /api/v1/openapi.json";
-    Ok(refused(ErrorCode::InvalidRequest, why))
-}
-
 async fn wrong_method() -> Response {
     refused(
         ErrorCode::MethodNotAllowed,
-        "method not allowed: use GET to read, and POST for changes (/programme, /stop and /api/v1/{command})",
+        "method not allowed: use GET to read, and POST for changes (/stop and /api/v1/{command})",
     )
 }
 

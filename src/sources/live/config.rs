@@ -28,6 +28,7 @@ pub(crate) struct LiveConfig {
 
 impl LiveConfig {
     /// An input without any flags.
+    #[cfg(test)]
     pub(crate) fn new(input: Input) -> LiveConfig {
         LiveConfig {
             input,

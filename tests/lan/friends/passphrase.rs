@@ -10,7 +10,7 @@ use nix::sys::termios::{LocalFlags, tcgetattr};
 use testkit::pseudo_terminal::terminal;
 use testkit::{FakeClock, Finished, Lan, Process, Studio, named, now_ns, require, wait_until};
 
-use super::{http, listener, run_under, said_after, sender, text};
+use super::{http, run_under, said_after, sender, text};
 
 fn typed(studio: &Studio, line: &str, words: &str) -> Finished {
     let mut command = studio.command(line.split_whitespace());
@@ -321,44 +321,4 @@ fn a_computer_whose_clock_says_1970_takes_part_and_says_so() {
         text(run_under(&lan, 1, &in_1970, "doctor -o null --duration 2s").exits(1))
             .contains("PROBLEM  the clock says 1970")
     );
-}
-
-#[test]
-#[ignore = "run by make release-check"]
-fn the_first_release_listens_beside_a_passphrase_and_both_sides_say_so() {
-    let program = std::env::var("LANRADIO_RELEASED").expect("a program of 0.1.0");
-    let lan = Lan::new(3);
-    lan.lock();
-    let (new, room) = (sender(&lan, 0, "song", ""), listener(&lan, 2, "room", ""));
-    let old = lan.start_program(&program, 1, "old", &["listen", "--output", "null"], |_| {});
-    old.wait_event("tuned_in");
-    old.wait_stderr("release");
-    new.wait_stderr("10.77.0.2 has no passphrase, or its lanradio is too old");
-    assert!(
-        !lan.start_program(&program, 1, "stop", &["stop"], |_| {})
-            .wait()
-            .success()
-    );
-    lan.run(0, "stop").exits(0);
-    room.wait_event("off_air");
-    drop((new, old));
-
-    let old = lan.start_program(
-        &program,
-        1,
-        "open",
-        &["send", "--loop", &lan.path("song.wav")],
-        |_| {},
-    );
-    old.wait_event("track");
-    // While the locked site is running, the open station could be a neighbour's, so it must not block a command.
-    lan.run(0, "status").exits(3).says(&["too old", "--no-key"]);
-    assert!(text(lan.run(0, "stations")).contains("song"));
-    assert!(
-        text(lan.run(0, "doctor --no-key -o null --duration 2s").exits(1))
-            .contains("older version")
-    );
-    assert_eq!(room.events_named("tuned_in").len(), 1);
-    room.kill();
-    lan.run(0, "status").exits(1).says(&["too old", "--no-key"]);
 }

@@ -13,7 +13,6 @@ mod harness;
 mod marks;
 mod ports;
 mod reception;
-pub(crate) mod released;
 mod soak;
 mod starting;
 mod stations;

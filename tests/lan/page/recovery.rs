@@ -78,29 +78,6 @@ fn dead_computer_is_removed_with_only_its_own_folders() {
 }
 
 #[test]
-fn older_node_removes_no_folder_that_was_not_shown() {
-    let site = Outage::new();
-    let phone = &site.phone;
-    site.solve("of shed is unavailable");
-    phone.shows("#lost b", &["other"]);
-    // From the next tap on, the node acts like release 0.1.3.
-    phone.run(
-        "const send = fetch;
-        const older = async (url, options) => {
-            if (url.includes('library/away')) return new Response('{}', { status: 404 });
-            return send(url, url.includes('library/rescan') ? { ...options, body: new Blob(['{\"forget\": true}']) } : options);
-        };
-        addEventListener('submit', () => { window.fetch = older }, true);",
-    );
-    phone.tap("Remove it");
-    phone.wait("$('dialog footer').textContent.includes('The list has changed')");
-    phone.wait("$$('#away li').length === 2");
-    site.has_folders_of("<i>attic,shed");
-    phone.tap("Remove all of them");
-    site.has_folders_of("");
-}
-
-#[test]
 fn large_backup_is_restored_with_a_passphrase_and_the_page_lists_what_it_lacks() {
     let old = Studio::new();
     old.run("key").exits(0);

@@ -9,5 +9,4 @@ mod formats;
 mod losses;
 mod mishaps;
 mod moving;
-mod released;
 mod round_trip;

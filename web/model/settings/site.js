@@ -154,7 +154,7 @@ export async function deleteUpload(song) {
   if (await command(post('library/uploads/remove', { song: song.id }))) notify(`Deleted “${titleOf(song)}”`);
 }
 
-/** Downloads a backup. Resolves to its notes on what it leaves out; that of an older node has none. */
+/** Downloads a backup. Resolves to its notes on what it leaves out. */
 export async function backUp() {
   const file = await download(get('site/export'), `lanradio-${new Date().toISOString().slice(0, 10)}.json`);
   if (!file) return [];
@@ -164,11 +164,11 @@ export async function backUp() {
 }
 
 /**
- * Resolves to the node's notes on what is still missing; an older node has none.
+ * Resolves to the node's notes on what is still missing.
  * @param {File} file
  */
 export async function restore(file) {
-  const { missing = [] } = await upload(postFile('site/import', file));
+  const { missing } = await upload(postFile('site/import', file));
   notify('Restored the backup');
   return missing;
 }

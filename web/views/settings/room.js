@@ -120,15 +120,11 @@ function speakerGroup(room, speaker, index) {
     ? dotted(`lanradio ${speaker.version}`, speaker.address, !isPair && DELIVERIES[delivery ?? ''])
     : 'Offline';
   return group(isPair ? `Loudspeaker ${index + 1}` : 'Loudspeaker', [
-    speaker.outdated
-      ? html`<p class="note">Update lanradio on this room’s computer to change its settings here.</p>`
-      : [
-          speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
-          fixed.includes('channel')
-            ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
-            : select('Stereo or mono', channel ?? 'stereo', channel => chooseChannel(speaker, channel), 'channel', CHANNELS),
-          fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
-        ],
+    speaker.online && html`<${Device} key=${speaker.id} speaker=${speaker} />`,
+    fixed.includes('channel')
+      ? setting('Stereo or mono', fixedAt(CHANNELS.find(([id]) => id === channel)?.[1]))
+      : select('Stereo or mono', channel ?? 'stereo', channel => chooseChannel(speaker, channel), 'channel', CHANNELS),
+    fixed.includes('delay') ? setting('Delay', fixedAt(`${delayMs} ms`)) : setting('Delay', `${delayMs} ms`, askDelay),
     setting('Computer', computer),
     isPair && !fixed.includes('name') && setting('Make it a room of its own', '', () => separate(speaker)),
     removal(room, speaker),
@@ -184,11 +180,11 @@ export function RoomSettings() {
   const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === id || speaker.replaces.includes(id)));
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
   const askName = () => openSheet('Name', '', () => html`<${NameForm} room=${room} />`);
-  const isNameFixed = room.speakers.some(speaker => speaker.outdated || speaker.fixed.includes('name'));
+  const isNameFixed = room.speakers.some(speaker => speaker.fixed.includes('name'));
   return html`<header class="title"><h1>${room.name}</h1></header>
     ${problemNotes(problemsOfRoom(room))}
     ${replacementNote(room)}
     ${group('Room', isNameFixed ? setting('Name', fixedAt(room.name)) : setting('Name', room.name, askName))}
     ${room.speakers.map((speaker, index) => speakerGroup(room, speaker, index))}
-    ${!room.speakers.some(speaker => speaker.outdated) && toneGroup(room)}`;
+    ${toneGroup(room)}`;
 }

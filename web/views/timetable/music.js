@@ -1,7 +1,7 @@
 // The choice of a rule's music, with the Library's search.
 
 import { state } from '../../model/store.js';
-import { count, isSameName } from '../../model/text.js';
+import { count } from '../../model/text.js';
 import { ALL_SONGS } from '../../model/timetable/schedule.js';
 import { capital } from '../../model/timetable/when.js';
 import { html, useLayoutEffect, useRef, useState } from '../../vendor.js';
@@ -65,15 +65,11 @@ function Picker({ pick }) {
  * @param {Item} item
  */
 function nameOf(kind, { name, path = '', title, artist, year }) {
-  // An older node takes a name as that of a playlist or radio first, and a slash makes it a folder's.
-  if (kind === 'folder') return isSaved(path) ? `${path}/` : path;
+  if (kind === 'folder') return path;
   // Albums and songs often share a title.
   if (title) return artist ? `${title} by ${artist}` : title;
   return name ?? String(year);
 }
-
-/** @param {string} name */
-const isSaved = name => [...state.site.playlists, ...state.site.radios].some(saved => isSameName(saved.name, name));
 
 /**
  * Scrolls the field up, so that neither the form's button nor a phone's keyboard covers the results.

@@ -3,7 +3,6 @@
 //! The frame store never evicts anything by itself: `features::station::member::memory` decides which track is needed least. A copy that
 //! does not fit is refused, and the caller is informed.
 
-mod legacy;
 mod silence;
 mod whole;
 
@@ -39,10 +38,6 @@ pub struct FrameStore {
     pieces: Shelf<CopiedTrack>,
     artwork: ArtworkStore,
     budget_bytes: u64,
-    /// Own and copied tracks, in order of arrival.
-    order: Vec<TrackId>,
-    /// True once frames that this node encoded have been dropped.
-    dropped_any: bool,
 }
 
 /// The result of storing a frame.
@@ -77,16 +72,12 @@ impl FrameStore {
             pieces: Shelf::new(),
             artwork: ArtworkStore::new(budget_bytes),
             budget_bytes,
-            order: Vec::new(),
-            dropped_any: false,
         }
     }
 
     /// Begins a track that is encoded here.
     pub fn begin(&mut self, id: TrackId) {
         self.own.insert(id, Track::new(id));
-        self.order.retain(|other| *other != id);
-        self.order.push(id);
     }
 
     /// Stores the artwork of a track that is encoded here. Returns `None` if there is no room.
@@ -174,10 +165,7 @@ impl FrameStore {
         if self.copies.len() >= MAX_COPIES && !self.copies.contains(track) {
             return Kept::Full;
         }
-        let new = || {
-            self.order.push(track);
-            CopiedTrack::new(track)
-        };
+        let new = || CopiedTrack::new(track);
         Kept::of(
             self.copies
                 .edit_or(track, new, |copy| copy.insert(k, packet)),
@@ -190,7 +178,6 @@ impl FrameStore {
         let is_valid = held.is_none_or(|held| held.0 == digest);
         if !is_valid {
             self.copies.remove(track);
-            self.order.retain(|other| *other != track);
         }
         is_valid
     }
@@ -236,11 +223,8 @@ impl FrameStore {
             if self.bytes_held() <= kept_bytes {
                 break;
             }
-            let own = self.own.remove(track);
-            if own | self.copies.remove(track) {
+            if self.own.remove(track) | self.copies.remove(track) {
                 self.pieces.remove(pieces_of(track));
-                self.order.retain(|other| *other != track);
-                self.dropped_any |= own;
                 dropped.push(track);
             }
         }
@@ -251,8 +235,6 @@ impl FrameStore {
     pub fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
         self.copies.retain(&is_needed);
         let own = &self.own;
-        self.order
-            .retain(|track| own.contains(*track) || is_needed(*track));
         self.pieces.retain(|pieces_id| {
             let track = pieces_of(pieces_id);
             is_needed(pieces_id) || is_needed(track) || own.contains(track)
@@ -262,10 +244,7 @@ impl FrameStore {
     /// Drops the frames of a track before frame `k`.
     pub fn forget_before(&mut self, track: TrackId, k: u64) {
         let (track, k) = position_in_track(track, k);
-        self.own.edit(track, |own| {
-            own.drop_before(k);
-            self.dropped_any |= own.first_held() > 0;
-        });
+        self.own.edit(track, |own| own.drop_before(k));
         self.copies.edit(track, |copy| copy.drop_before(k));
     }
 

@@ -34,7 +34,6 @@ impl FrameStore {
     pub fn keep_whole(&mut self, id: TrackId, track: WholeTrack) {
         self.drop_tracks([id], 0);
         self.copies.insert(id, track.0.renamed(id));
-        self.order.push(id);
     }
 
     /// Keeps a joint of a track that [`FrameStore::keep_whole`] has stored.

@@ -15,8 +15,6 @@ use lanradio_wire::time::Instant;
 const DOUBTED_FOR: Duration = Duration::from_millis(2_500);
 /// A node that has run this long was not part of the same power cut as one that has just started.
 const HOLDS_BACK_AFTER: Duration = Duration::from_secs(120);
-/// The delay before corrections, so that all fields of one edit or merge have arrived.
-const CORRECTS_AFTER: Duration = Duration::from_millis(500);
 
 /// The raises that one node knows, and what it does about each.
 #[derive(Debug)]
@@ -25,8 +23,6 @@ pub struct Watch {
     /// The checksum of the fields that were last judged.
     digest: u64,
     raises: Vec<(Raise, Verdict)>,
-    /// When the summary field, which older nodes read, is next compared with the raises.
-    correct_at: Option<Instant>,
 }
 
 /// What the owner of a [`Watch`] has to do.
@@ -34,8 +30,6 @@ pub struct Watch {
 pub enum Output {
     /// Amend these fields of the document.
     Amend(Changes),
-    /// Write these changes to the document.
-    Write(Changes),
     /// Report that this alarm is not sounded.
     Held(Alarm),
 }
@@ -59,7 +53,6 @@ impl Watch {
             started,
             digest: 0,
             raises: Vec::new(),
-            correct_at: None,
         }
     }
 
@@ -74,16 +67,11 @@ impl Watch {
                 (raise, verdict)
             });
             self.raises = judged.collect();
-            self.correct_at = Some(now + CORRECTS_AFTER);
         }
         for (_, verdict) in &mut self.raises {
             if matches!(verdict, Verdict::Doubted(until) if *until <= now) {
                 *verdict = Verdict::Sounded;
             }
-        }
-        if self.correct_at.take_if(|at| *at <= now).is_some() {
-            outputs.push(Output::Write(raises::delete_ended(document)));
-            outputs.push(Output::Amend(raises::correct_summary(document)));
         }
         outputs
     }
@@ -94,7 +82,7 @@ impl Watch {
             Verdict::Doubted(until) => Some(*until),
             _ => None,
         });
-        doubts.chain(self.correct_at).min()
+        doubts.min()
     }
 
     /// The alarm that this node sounds.

@@ -3,9 +3,9 @@
 //! A *raise* is one activation of the alarm, and has its own field. Clearing the alarm deletes the raises that the clearing node knows, so
 //! it never ends an alarm that this node has not seen.
 //!
-//! Older nodes (release 0.1.2) read and write only the summary field, `alarm`. Current nodes write either a copy of the current raise
-//! there, marked as a copy, or the text `off`. Any other value comes from an older node, and replaces the raises that were stamped before
-//! it. All these fields are in one row, so that their stamps can be compared.
+//! Stored documents can also have the summary field, `alarm`. Release 0.1.2 kept the whole alarm there, and its value or tombstone replaces
+//! the raises that were stamped before it. Releases 0.1.3 to 0.1.5 kept a copy of the current raise there, or the text `off`. All these
+//! fields are in one row, so that their stamps can be compared.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,11 +16,11 @@ use lanradio_wire::site::{Field, Key, Value};
 /// The alarm has its own table, because backups exclude it.
 pub(crate) const TABLE: &str = "alarm";
 const ROW: &str = "site";
-/// The only column that older nodes know.
+/// The column of the summary.
 const SUMMARY: &str = "alarm";
 /// The prefix of the columns that hold raises.
 const RAISE: &str = "raise-";
-/// The summary's value when there is no alarm. A tombstone would look like a clear by an older node.
+/// The summary's value when there is no alarm. A tombstone would end the raises that were stamped before it.
 const OFF: &str = "off";
 /// Tombstones are permanent, so the fields of past raises are reused once there are this many.
 const MAX_FIELDS: usize = 256;
@@ -47,7 +47,7 @@ pub(crate) enum Provenance {
     Held,
     /// The summary's copy of a raise in another field.
     Copy,
-    /// An older node has written the raise.
+    /// Release 0.1.2 has stored the raise.
     #[default]
     #[serde(rename = "released")]
     Legacy,
@@ -106,42 +106,20 @@ pub(crate) fn current(raises: &[Raise]) -> Option<&Alarm> {
 
 /// The changes that end all known raises, and add a new one if there is an `alarm`. `seed` chooses its field.
 pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> Changes {
-    let known = document.row(TABLE, ROW).map(|(key, _)| key);
-    let ended = known.filter(|key| key.column.starts_with(RAISE));
-    let mut changes: Changes = ended.map(|key| (key.clone(), None)).collect();
-    let summary = match (alarm, free_key(document, seed)) {
-        (Some(alarm), Some(key)) => {
-            changes.push((key, Some(value(alarm, Provenance::Live))));
-            value(alarm, Provenance::Copy)
-        }
-        // The document has no room for another field. Write the summary as an older node would, so that the alarm still sounds.
-        (Some(alarm), None) => value(alarm, Provenance::Legacy),
-        (None, _) => Value::Text(OFF.into()),
+    let end = |raise: Raise| {
+        let value = (raise.key.column == SUMMARY).then(|| Value::Text(OFF.into()));
+        (raise.key, value)
     };
-    changes.push((summary_key(), Some(summary)));
-    changes
-}
-
-/// The changes that delete the raises that an older node has ended. Otherwise they would return when the summary changes again.
-pub(crate) fn delete_ended(document: &Document) -> Changes {
-    let ended_before = ended_before(document);
-    let ended = all(document).filter(|raise| raise.counter < ended_before);
-    ended.map(|raise| (raise.key, None)).collect()
-}
-
-/// The amendment that makes older nodes sound the current alarm, if the summary differs from it.
-pub(crate) fn correct_summary(document: &Document) -> Changes {
-    let key = summary_key();
-    let raises = listed(document);
-    let summary = document.field(&key).and_then(|field| read(&key, field));
-    let wanted = current(&raises);
-    if summary.as_ref().map(|raise| &raise.alarm) == wanted {
-        return Changes::new();
+    let mut changes: Changes = all(document).map(end).collect();
+    if let Some(alarm) = alarm {
+        // In a full document, the alarm takes the field of a raise that it ends.
+        let ended = || changes.first().map(|(key, _)| key.clone());
+        let key = free_key(document, seed).or_else(ended);
+        let key = key.unwrap_or_else(summary_key);
+        changes.retain(|(ended, _)| *ended != key);
+        changes.push((key, Some(value(alarm, Provenance::Live))));
     }
-    let value = wanted.map_or(Value::Text(OFF.into()), |alarm| {
-        value(alarm, Provenance::Copy)
-    });
-    vec![(key, Some(value))]
+    changes
 }
 
 fn all(document: &Document) -> impl Iterator<Item = Raise> {
@@ -150,7 +128,7 @@ fn all(document: &Document) -> impl Iterator<Item = Raise> {
         .filter_map(|key| read(key, document.field(key)?))
 }
 
-/// The summary's counter if an older node wrote it, and otherwise 0. Raises with a lower counter have ended.
+/// The summary's counter if release 0.1.2 wrote it, and otherwise 0. Raises with a lower counter have ended.
 fn ended_before(document: &Document) -> u64 {
     let key = summary_key();
     let is_legacy = |field: &&Field| {

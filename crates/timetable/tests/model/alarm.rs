@@ -63,12 +63,12 @@ impl School {
         self.run(5);
     }
 
-    /// Edits the alarm as a room that runs release 0.1.2 does.
-    fn edit_as_legacy(&mut self, room: usize, alarm: Option<Alarm>) {
+    /// Gives a room the summary field that release 0.1.2 has stored.
+    fn store_summary(&mut self, room: usize, alarm: Option<Alarm>) {
         let value = alarm.map(|alarm| Value::Text(serde_json::to_string(&alarm).unwrap()));
         let site = &mut self.rooms[room].site;
         let time = site.now.take();
-        site.write(vec![(legacy_key(), value)]);
+        site.write(vec![(summary_key(), value)]);
         site.now = time;
         self.run(5);
     }
@@ -134,20 +134,6 @@ impl School {
             sounded.map_or("", |alarm| &alarm.sound)
         })
     }
-
-    /// The alarm sound that release 0.1.2 would read from this room's document.
-    fn legacy_sound(&self, room: usize) -> Option<String> {
-        let Value::Text(text) = self.rooms[room]
-            .site
-            .document
-            .field(&legacy_key())?
-            .value
-            .as_ref()?
-        else {
-            return None;
-        };
-        Some(serde_json::from_str::<Alarm>(text).ok()?.sound)
-    }
 }
 
 impl Room {
@@ -162,7 +148,6 @@ impl Room {
                     self.site
                         .put(changes.into_iter().filter_map(amend).collect());
                 }
-                Output::Write(changes) => self.site.write(changes),
                 Output::Held(_) => self.reports += 1,
             }
         }
@@ -178,7 +163,7 @@ fn alarm(sound: &str) -> Alarm {
     }
 }
 
-fn legacy_key() -> Key {
+fn summary_key() -> Key {
     Key::new("alarm", "site", "alarm")
 }
 
@@ -203,7 +188,6 @@ fn stale_alarm_from_a_disk_is_reported_once_and_never_sounds() {
         assert_eq!((room.has_sounded, room.reports), (false, 1));
         assert_eq!(room.site.table().held_alarm, Some(alarm("test")));
     }
-    assert_eq!(school.legacy_sound(0), None);
 
     for room in 0..3 {
         school.boot(room);
@@ -244,7 +228,6 @@ fn alarm_continues_after_a_power_cut_however_late_the_rooms_boot() {
         assert_eq!(school.sounds()[room], "siren");
     }
     assert_eq!(school.sounds(), ["siren"; 3]);
-    assert_eq!(school.legacy_sound(0).unwrap(), "siren");
 }
 
 #[test]
@@ -289,9 +272,8 @@ fn clear_from_an_isolated_room_ends_only_the_alarms_that_it_knew() {
         school.rooms[2].is_cut_off = false;
         school.run(5);
         assert_eq!(school.sounds(), ["fire"; 3]);
-        assert_eq!(school.legacy_sound(1).unwrap(), "fire");
         school.clear(2);
-        assert_eq!((school.sounds(), school.legacy_sound(1)), ([""; 3], None));
+        assert_eq!(school.sounds(), [""; 3]);
     }
 }
 
@@ -308,15 +290,15 @@ fn alarm_that_is_still_sounding_on_the_other_side_spreads() {
 }
 
 #[test]
-fn room_with_0_1_2_raises_and_ends_the_alarm() {
+fn summary_that_0_1_2_has_stored_raises_and_ends_the_alarm() {
     let mut school = School::new();
     school.raise(0, "siren");
-    school.edit_as_legacy(2, None);
-    assert_eq!((school.sounds(), school.legacy_sound(0)), ([""; 3], None));
-    school.edit_as_legacy(2, Some(alarm("old")));
+    school.store_summary(2, None);
+    assert_eq!(school.sounds(), [""; 3]);
+    school.store_summary(2, Some(alarm("old")));
     assert_eq!(school.sounds(), ["old"; 3]);
     school.clear(0);
-    assert_eq!((school.sounds(), school.legacy_sound(2)), ([""; 3], None));
+    assert_eq!(school.sounds(), [""; 3]);
 }
 
 #[test]

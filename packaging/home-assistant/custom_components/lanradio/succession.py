@@ -47,9 +47,9 @@ class Succession:
         return self._successors[old.key] is not None
 
     def lineage(self, room: Room) -> Lineage:
-        """Return what to remember of a room. An older node reports no replacements."""
+        """Return what to remember of a room."""
         return {
-            speaker.id: list(speaker.replaces or self._replaced.get(speaker.id, []))
+            speaker.id: list(speaker.replaces)
             for speaker in room.speakers
         }
 

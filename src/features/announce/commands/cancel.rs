@@ -25,7 +25,7 @@ pub(crate) fn cancel(
         match CommandClient::new(&mut transport, console).command_station(&CancelBody::default()) {
             Ok(None) => return Ok(()),
             Ok(Some(response)) => response.parse()?.cancelled,
-            // A leader also cancels clips. Clips can play without a leader, or with one of an earlier release, so try them here.
+            // A leader also cancels clips. Clips can play without a leader, so try them here.
             Err(error) => match cancel_clips(&mut transport, console)? {
                 0 => return Err(error.into()),
                 count => count,

@@ -37,11 +37,11 @@ pub(crate) async fn of_song(library: &SiteLibrary, song: SongId, request: &Heade
             return Ok(None);
         };
         let version = found.version;
-        if let Some(response) = version.and_then(|version| not_modified(version, request)) {
+        if let Some(response) = not_modified(version, request) {
             return Ok(Some(response));
         }
         let picture = found.load().await?;
-        Ok::<_, Elapsed>(picture.map(|picture| of_picture(picture, version, request)))
+        Ok::<_, Elapsed>(picture.map(|picture| of_picture(picture, Some(version), request)))
     };
     match respond.await {
         Ok(Some(response)) => response,

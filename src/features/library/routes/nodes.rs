@@ -21,7 +21,6 @@ use crate::api::request::Done;
 use crate::features::library::service::serving::{self, Piece};
 use crate::features::library::service::{SiteLibrary, artwork, lasting};
 use lanradio_catalog::{FolderIndexId, SongId};
-use lanradio_wire::artwork::MAX_ARTWORK_BYTES;
 
 const MEMBERS_ONLY: &str = "only the site's computers can use this path; see GET /api/v1/library";
 
@@ -31,8 +30,8 @@ struct ForMember(SiteLibrary);
 /// The query of a request for artwork.
 #[derive(Deserialize)]
 struct ArtworkLimit {
-    /// The largest picture that the node accepts. Older releases send none, and accept only what travels with a song.
-    max_bytes: Option<usize>,
+    /// The largest picture that the node accepts.
+    max_bytes: usize,
 }
 
 /// The query of a request for a survey.
@@ -140,7 +139,7 @@ async fn artwork(
     Path(id): Path<SongId>,
     Query(limit): Query<ArtworkLimit>,
 ) -> Response {
-    let load = artwork::load_for_node(&library, id, limit.max_bytes.unwrap_or(MAX_ARTWORK_BYTES));
+    let load = artwork::load_for_node(&library, id, limit.max_bytes);
     let loaded = tokio::time::timeout(artwork::TIMEOUT, load)
         .await
         .ok()

@@ -13,8 +13,6 @@ use tokio::time::timeout;
 use super::client::Holder;
 use super::holders::{DISK_TIMEOUT, Offering, offering};
 use super::{SiteLibrary, off_thread, serving};
-use crate::api::code::ErrorCode;
-use crate::network::http_client::FetchError;
 use lanradio_catalog::SongId;
 use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
 use lanradio_wire::artwork::MAX_ARTWORK_BYTES;
@@ -35,8 +33,8 @@ const MAX_VERSION_BYTES: usize = 32;
 
 /// The artwork of a song, before it is read.
 pub(crate) struct Found {
-    /// A number that changes with the picture; `None` if its holder is of an older release.
-    pub(crate) version: Option<u64>,
+    /// A number that changes with the picture.
+    pub(crate) version: u64,
     library: SiteLibrary,
     song: SongId,
     /// `None` if the file is on this computer.
@@ -122,10 +120,8 @@ impl Found {
     }
 
     fn read(self) -> Option<Picture> {
-        // An older release has only small pictures, and its share may hang.
-        let timeout = self.version.map_or(DISK_TIMEOUT, |_| TIMEOUT);
         match self.holder {
-            Some(mut holder) => fetch(&mut holder, self.song, MAX_PICTURE_BYTES, timeout),
+            Some(mut holder) => fetch(&mut holder, self.song, MAX_PICTURE_BYTES, TIMEOUT),
             None => serving::artwork(&self.library, self.song, MAX_PICTURE_BYTES).ok(),
         }
     }
@@ -173,20 +169,12 @@ fn locate(library: SiteLibrary, song: SongId) -> Option<Found> {
                    mut holder, file, ..
                }| {
         let path = format!("songs/{file}/cover-version");
-        let version = match holder.get(&path, MAX_VERSION_BYTES, DISK_TIMEOUT) {
-            Ok(bytes) => Some(serde_json::from_slice(&bytes).ok()?),
-            // An older release does not know the path.
-            Err(FetchError::Refused {
-                status: 404,
-                code: None | Some(ErrorCode::NoSuchPath),
-                ..
-            }) => None,
-            Err(_) => return None,
-        };
+        let bytes = holder.get(&path, MAX_VERSION_BYTES, DISK_TIMEOUT).ok()?;
+        let version = serde_json::from_slice(&bytes).ok()?;
         Some((version, file, Some(holder)))
     };
     let (version, song, holder) = match serving::artwork_version(&library, song) {
-        Ok(version) => (Some(version), song, None),
+        Ok(version) => (version, song, None),
         Err(_) => offering(&library, song).into_iter().find_map(ask)?,
     };
     Some(Found {

@@ -69,7 +69,7 @@ impl Holder {
             .map(drop)
     }
 
-    /// What the node remembers of the songs in the saved playlists; `None` if it does not answer, or is of an older release.
+    /// What the node remembers of the songs in the saved playlists; `None` if it does not answer.
     pub(super) fn former_songs(mut self) -> Option<FormerSongs> {
         self.bytes_per_second = INDEX_BYTES_PER_SECOND;
         FormerSongs::from_bytes(&self.get("former", MAX_FORMER_BYTES, FORMER_TIMEOUT).ok()?)

@@ -9,7 +9,7 @@ use std::time::Duration;
 use lanradio_catalog::FolderIndexId;
 use lanradio_wire::time::Instant;
 
-/// How long a node leaves it to a computer that has started later to take a new id. One with an older release never does.
+/// How long a node leaves it to a computer that has started later to take a new id. That one may never hear this node.
 const SENIOR_WAITS: Duration = Duration::from_secs(10);
 
 /// Another computer that offers one of this node's folder indexes with other contents.

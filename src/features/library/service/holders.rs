@@ -1,6 +1,6 @@
 //! The other nodes from which a song can be fetched, and those among them that hang.
 //!
-//! A node of this release reports a folder as away soon after its share hangs. An older one lets every request time out instead. After one
+//! A node reports a folder as away soon after its share hangs. Until then, or if the node itself hangs, every request times out. After one
 //! timeout, a node is therefore not asked for that folder index's songs until a thread has found that it answers again.
 
 use std::collections::BTreeSet;

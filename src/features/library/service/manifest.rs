@@ -29,7 +29,7 @@ pub(crate) struct Manifest {
     pub(crate) gone: Vec<FolderIndexId>,
     /// The locations of the unavailable songs of which the node has a copy, in ascending order.
     pub(crate) copies: Vec<u64>,
-    /// What the node's own folders leave out. Release 0.1.2 ignores it.
+    /// What the node's own folders leave out.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) omissions: BTreeMap<FolderIndexId, Omissions>,
 }

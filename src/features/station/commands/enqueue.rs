@@ -41,7 +41,6 @@ pub(crate) fn find(
         None => body.when = Some(When::Now),
         Some(Place::Next) => body.when = Some(When::Next),
         Some(Place::End) => body.when = Some(When::End),
-        Some(Place::Before(song)) => body.before = Some(song.to_string()),
         Some(Place::At(number)) => body.before = song_at(client, number),
     }
     run(client, &body)

@@ -341,8 +341,8 @@ mod tests {
         format!("{number:032x}")
     }
 
-    /// A queue in the format of a leader that runs a legacy version.
-    fn legacy(songs: &[Value]) -> Queue {
+    /// A paused loop of these songs.
+    fn queue_of(songs: &[Value]) -> Queue {
         let queue =
             json!({ "songs": songs, "position_ms": 5_000, "paused": true, "repeat": "all" });
         serde_json::from_value(queue).unwrap()
@@ -355,7 +355,7 @@ mod tests {
     fn songs(count: usize) -> Numbers {
         let songs: Vec<_> = (1..=count).map(|n| song(n, "", "waiting")).collect();
         let mut numbers = Numbers::default();
-        numbers.learn(&legacy(&songs));
+        numbers.learn(&queue_of(&songs));
         numbers
     }
 
@@ -407,7 +407,7 @@ mod tests {
 
     #[test]
     fn listing_shows_played_current_and_upcoming_songs() {
-        let queue = legacy(&[
+        let queue = queue_of(&[
             song(1, "first", "played"),
             song(2, "second", "playing"),
             song(3, "third", "waiting"),

@@ -124,11 +124,8 @@ fn list_or_change(
             all: true,
             volume: change.into(),
         };
-        match client.command_station(&body) {
-            // A legacy leader changes only one room per request.
-            Err(ClientError::NotUnderstood(_)) => {}
-            result => return Ok(result.map(|_| String::new())?),
-        }
+        client.command_station(&body)?;
+        return Ok(String::new());
     }
     let mut outcome = Ok(String::new());
     // By its name, the leader can also reach a room that has just left its station.

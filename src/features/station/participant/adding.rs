@@ -6,7 +6,6 @@ use super::{Participant, Phase, Role};
 use crate::base::error::AppError;
 use crate::network::transport::Stranger;
 use lanradio_core::station::queue;
-use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
 /// By this time after its start, a node has heard every room of its station: each announces its volume at least every 6 s.
@@ -17,15 +16,13 @@ const SENDER_DISCOVERY_TIME: Duration = Duration::from_secs(2);
 
 /// Where added songs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub(crate) enum Place {
     /// After all others.
     End,
     /// After the current song.
     Next,
     /// At this position, as `lanradio queue` counts.
     At(usize),
-    /// Before this song.
-    Before(TrackId),
 }
 
 /// What `add` and `announce` know of the rooms.
@@ -67,11 +64,6 @@ impl Participant {
             Place::End => Some(queue::Place::End),
             _ if !has_queue => None,
             Place::Next => Some(queue::Place::Next),
-            Place::Before(song) => Some(
-                queue
-                    .resolve(song)
-                    .map_or(queue::Place::End, |song| queue::Place::Before(song.id)),
-            ),
             Place::At(number) => Some(
                 match (
                     queue.entries().nth(number.saturating_sub(1)),

@@ -41,7 +41,7 @@ use lanradio_wire::control::EndReason;
 use lanradio_wire::time::Instant;
 
 use adding::Audience;
-pub use adding::Place;
+pub(crate) use adding::Place;
 pub(crate) use bridging::BridgeSide;
 use reporter::Reporter;
 pub(crate) use sources::Sources;

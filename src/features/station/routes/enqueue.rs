@@ -6,8 +6,6 @@ use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
 use crate::api::http::response::HttpResult;
 use crate::features::library::request::{Added, Choice, Enqueue, EnqueueAt, EnqueueBody, When};
-use crate::features::library::service::SiteLibrary;
-use crate::features::site::request::GetSaved;
 use crate::features::site::routes::station_name;
 use crate::features::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
@@ -46,16 +44,7 @@ async fn add(cx: &Context<Enqueue>, enqueue: Enqueue) -> HttpResult<Added> {
     let Some(station) = cx.station.clone().map(station_name) else {
         return Ok(cx.send(enqueue).await?.into());
     };
-    let request = EnqueueAt { station, enqueue };
-    let response = cx.client.call(request.clone()).await;
-    if let Err(RequestError::InvalidAtOlderNode(_)) = response {
-        let saved = cx.client.call(GetSaved).await?;
-        let catalog = cx.extension::<SiteLibrary>()?.catalog();
-        if let Some(enqueue) = request.enqueue.for_older_node(&catalog, &saved)? {
-            return cx.client.call(EnqueueAt { enqueue, ..request }).await;
-        }
-    }
-    response
+    cx.client.call(EnqueueAt { station, enqueue }).await
 }
 
 fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {

@@ -1,6 +1,5 @@
 //! The command with which a guest takes a wish back.
 
-use crate::api::code::ErrorCode;
 use crate::api::command::{Command, Context, Group, commands};
 use crate::api::error::RequestError;
 use crate::api::http::response::HttpResult;
@@ -24,13 +23,8 @@ impl Command for WithdrawBody {
         let Some(station) = cx.station.clone().map(station_name) else {
             return cx.send(withdraw).await;
         };
-        match cx.client.call(WithdrawAt { station, withdraw }).await {
-            Err(RequestError::InvalidAtOlderNode(_)) => Err(RequestError::new(
-                ErrorCode::OutdatedNode,
-                "that station's computer runs an older lanradio that cannot withdraw wishes; ask the staff to remove the song",
-            )),
-            response => response.map(|_| Done::PLAIN),
-        }
+        cx.client.call(WithdrawAt { station, withdraw }).await?;
+        Ok(Done::PLAIN)
     }
 }
 

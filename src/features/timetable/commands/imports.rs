@@ -67,26 +67,13 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
         zone: zone_name(),
         ..task.query
     };
-    let send = || {
-        let ignores = query.r#type.as_deref() == Some("ignore");
-        if query.dry_run || ignores || !query.map.is_empty() || query.calendar.is_some() {
-            check_release(&report(client)?)?;
-        }
-        let endpoint = if query.dry_run {
-            PREVIEW_HOLIDAYS
-        } else {
-            HOLIDAYS
-        };
-        client.upload(endpoint, &query, bytes)
+    let endpoint = if query.dry_run {
+        PREVIEW_HOLIDAYS
+    } else {
+        HOLIDAYS
     };
-    let import = send().map_err(|error| cannot_import(&task.file, &error))?;
-    // Release 0.1.2 answers without a type.
-    if import.r#type.is_empty() {
-        client.console.warn(
-            "an older lanradio carried out this import, so it used no remembered titles and replaced nothing; import the file again on a \
-             computer that is up to date",
-        );
-    }
+    let import = client.upload(endpoint, &query, bytes);
+    let import = import.map_err(|error| cannot_import(&task.file, &error))?;
     let summary = previews::calendar_summary(&import);
     if query.dry_run {
         client.note(&summary);
@@ -108,9 +95,6 @@ fn send_sheet(
     site: &Report,
     stored: &mut Vec<String>,
 ) -> Result<SheetImport, AppError> {
-    if task.is_dry_run || task.replace == Replace::Types {
-        check_release(site)?;
-    }
     let mut defaults = task.defaults.clone();
     let mut new_sound = Vec::new();
     if let Some(word) = &mut defaults.sound {
@@ -142,7 +126,7 @@ fn send_sheet(
         return client.upload(PREVIEW_IMPORT, &query, bytes);
     }
     if query.replace && !task.is_confirmed && stdin_is_terminal() {
-        confirm_removal(client, &query, &bytes, site)?;
+        confirm_removal(client, &query, &bytes)?;
     }
     client.upload(IMPORT, &query, bytes)
 }
@@ -152,17 +136,11 @@ fn confirm_removal(
     client: &mut CommandClient<'_>,
     query: &SheetQuery,
     bytes: &[u8],
-    site: &Report,
 ) -> Result<(), AppError> {
-    let text = if is_older_release(site) {
-        (!site.rules.is_empty()).then(|| "Remove all rules that are not in the file?".into())
-    } else {
-        let removed = client
-            .upload(PREVIEW_IMPORT, query, bytes.to_vec())?
-            .removed_rules;
-        (!removed.is_empty()).then(|| previews::question(&removed))
-    };
-    if text.is_none_or(|text| question::confirm(&text, &client.transport.system.signals)) {
+    let preview = client.upload(PREVIEW_IMPORT, query, bytes.to_vec())?;
+    let removed = preview.removed_rules;
+    let signals = &client.transport.system.signals;
+    if removed.is_empty() || question::confirm(&previews::question(&removed), signals) {
         Ok(())
     } else {
         Err(refusal(
@@ -198,20 +176,6 @@ fn missing_sounds(
         missing.insert(name.into(), path);
     }
     Ok(missing)
-}
-
-/// Release 0.1.2 has no previews, and would skip the parameters that it does not know.
-fn is_older_release(site: &Report) -> bool {
-    site.title_choices.is_none()
-}
-
-fn check_release(site: &Report) -> Result<(), AppError> {
-    if is_older_release(site) {
-        return Err(refusal(
-            "the computer that answered runs an older lanradio, which lacks these options; update it, or run this on a computer that is up to date",
-        ));
-    }
-    Ok(())
 }
 
 fn printed<T: Serialize>(import: &T, as_json: bool, as_text: fn(&T) -> String) -> String {

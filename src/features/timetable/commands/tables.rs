@@ -119,7 +119,7 @@ pub(super) fn special_days(report: &Report) -> String {
     } else {
         table(["days", "type", "label"], special.chain(silent))
     };
-    if let Some(choices @ [_, ..]) = report.title_choices.as_deref() {
+    if let choices @ [_, ..] = report.title_choices.as_slice() {
         let rows = choices
             .iter()
             .map(|one| [one.title.clone(), one.r#type.clone()]);

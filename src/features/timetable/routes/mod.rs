@@ -46,7 +46,7 @@ pub(crate) const IMPORT: Endpoint<SheetQuery, SheetImport> =
 /// Adds the days of an ICS file.
 pub(crate) const HOLIDAYS: Endpoint<CalendarQuery, CalendarImport> =
     Endpoint::new(Form::Upload, "/api/v1/schedule/holidays", Timeout::Upload);
-/// [`IMPORT`] with `dry_run`. It has a path of its own, because release 0.1.2 would skip that parameter and import the file.
+/// [`IMPORT`] with `dry_run`.
 pub(crate) const PREVIEW_IMPORT: Endpoint<SheetQuery, SheetImport> = Endpoint::new(
     Form::Upload,
     "/api/v1/schedule/import/preview",

@@ -49,7 +49,6 @@ impl Alarm {
             match output {
                 Output::Amend(changes) => cx.site.amend(changes),
                 // Only a forged counter refuses this, and the raise stays ended anyway.
-                Output::Write(changes) => drop(cx.site.write(changes)),
                 Output::Held(alarm) => {
                     outputs.push_back(Notice::Warning(of_held_alarm(&alarm).warning()).into());
                     outputs.push_back(Notice::Timetable(TimetableNotice::HeldAlarm(alarm)).into());

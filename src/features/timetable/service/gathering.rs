@@ -56,7 +56,7 @@ impl Gathering {
     /// Asks all running speakers, and returns the log as the API shows it.
     fn run(&self, home: Home, passphrase: Option<&Passphrase>) -> Log {
         let speakers = self.view.rooms.iter().flat_map(|room| &room.speakers);
-        let speakers: Vec<_> = speakers.filter(|one| !one.is_legacy()).collect();
+        let speakers: Vec<_> = speakers.collect();
         let answers = self.ask(&speakers, home, passphrase);
         let logs = speakers.iter().zip(&answers).map(|(speaker, answer)| {
             let is_own = speaker.node.is_some_and(|node| node.addr.is_none());

@@ -208,10 +208,7 @@ fn audience_of(rule: &Rule, site: &Site) -> Result<Audience, RequestError> {
 fn speakers_of(room: &str, site: &Site) -> Result<Audience, RequestError> {
     let audience = Audience::of(&Address::Rooms(vec![room.into()]), &site.view())?;
     if audience.peers().is_empty() {
-        let why = format!(
-            "{} is offline or runs an older lanradio; switch its computer on, or update it",
-            sanitize(room)
-        );
+        let why = format!("{} is offline; switch its computer on", sanitize(room));
         return Err(RequestError::new(ErrorCode::Conflict, why));
     }
     Ok(audience)

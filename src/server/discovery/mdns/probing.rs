@@ -10,8 +10,6 @@ use lanradio_wire::time::Instant;
 const INTERVAL_MS: u64 = 250;
 /// The number of probes that the RFC asks for.
 const PROBES: u8 = 3;
-/// A node of release 0.1.1 answers only once a second, even to a probe. A round for a disputed name must outlast that second.
-const DISPUTE_PROBES: u8 = 5;
 /// The loser of a tie-break waits until the winner has finished probing.
 const DEFERRAL: Duration = Duration::from_secs(1);
 /// After `MAX_CONFLICTS` within `CONFLICT_WINDOW`, each round waits for `BACKOFF`, until a whole window passes without a conflict.
@@ -30,7 +28,6 @@ pub(super) struct Prober {
 
 #[derive(Clone, Copy)]
 struct Round {
-    probes: u8,
     sent: u8,
     next_at: Instant,
 }
@@ -58,19 +55,14 @@ impl Prober {
         self.round.is_some_and(|round| round.sent > 0)
     }
 
-    /// Starts the round again, because there is a new name.
+    /// Starts the round again, because there is a new name, or another computer contradicts an established one.
     pub(super) fn start(&mut self, now: Instant) {
-        self.restart(PROBES, Duration::ZERO, now);
-    }
-
-    /// Starts the round again, because another computer contradicts an established name.
-    pub(super) fn dispute(&mut self, now: Instant) {
-        self.restart(DISPUTE_PROBES, Duration::ZERO, now);
+        self.restart(Duration::ZERO, now);
     }
 
     /// Starts the round again later, because a simultaneous probe has won the tie-break.
     pub(super) fn defer(&mut self, now: Instant) {
-        self.restart(PROBES, DEFERRAL, now);
+        self.restart(DEFERRAL, now);
     }
 
     /// Counts a conflict towards the rate limit.
@@ -95,19 +87,18 @@ impl Prober {
 
     pub(super) fn handle_timeout(&mut self, now: Instant) -> Option<Step> {
         let round = self.round.take_if(|round| round.next_at <= now)?;
-        if round.sent == round.probes {
+        if round.sent == PROBES {
             return Some(Step::Establish);
         }
         self.round = Some(Round {
             sent: round.sent + 1,
             next_at: now + Duration::from_millis(INTERVAL_MS),
-            ..round
         });
         Some(Step::Probe)
     }
 
-    /// Starts a new round. It never has fewer probes than the current round, and never starts before that round's next step.
-    fn restart(&mut self, probes: u8, wait: Duration, now: Instant) {
+    /// Starts a new round. It never starts before the current round's next step.
+    fn restart(&mut self, wait: Duration, now: Instant) {
         let wait = if now < self.backoff_until {
             BACKOFF
         } else {
@@ -115,7 +106,6 @@ impl Prober {
         };
         let next_at = now + wait + self.random.wait_ms(0..=INTERVAL_MS);
         self.round = Some(Round {
-            probes: self.round.map_or(probes, |round| round.probes.max(probes)),
             sent: 0,
             next_at: self.poll_timeout().map_or(next_at, |at| at.max(next_at)),
         });

@@ -16,7 +16,7 @@ use crate::api::http::limits::Limits;
 use crate::features::{announce, backup, library, outlets, saved, site, station, timetable};
 use crate::network::http_client::NONCE;
 use crate::server::backend::Backend;
-use crate::server::web::router::{ROUTER, UNKNOWN_COMMANDS};
+use crate::server::web::router::ROUTER;
 use crate::server::web::service::HttpService;
 use crate::server::web::{auth, events, page};
 use lanradio_sys::wait::Waiter;
@@ -74,10 +74,7 @@ fn description_and_router_have_the_same_routes() {
     let mut served = served_routes();
     // A layer serves this one.
     served.insert(("get", NONCE.into()));
-    for (method, path) in UNDESCRIBED
-        .iter()
-        .chain(&UNKNOWN_COMMANDS.map(|path| ("post", path)))
-    {
+    for (method, path) in UNDESCRIBED {
         let was_served = served.remove(&(*method, (*path).into()));
         assert!(was_served, "{method} {path} is not a route");
     }
@@ -89,13 +86,10 @@ fn description_and_router_have_the_same_routes() {
 }
 
 #[test]
-fn unknown_command_is_an_invalid_request() {
-    for route in UNKNOWN_COMMANDS {
-        let response = respond("POST", &route.replace(['{', '}'], ""), "{}");
-        assert!(
-            response.contains("unknown command") && response.contains("invalid_request"),
-            "{response}"
-        );
+fn unknown_command_is_an_unknown_path() {
+    for path in ["nothing", "site/nothing", "stations/bar/nothing"] {
+        let response = respond("POST", &format!("/api/v1/{path}"), "{}");
+        assert!(response.contains("no_such_path"), "{response}");
     }
 }
 

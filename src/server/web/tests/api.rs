@@ -141,8 +141,8 @@ fn cancel_says_why_it_fails() {
     let refusal = |error: RequestError| Err((error.code().http_status(), error.to_string()));
     let (idle, _removed) = announcing(&[], Ok(()));
     assert_eq!(cancel(&idle, ""), refusal(RequestError::NoAnnouncement));
-    let (legacy, _removed) = announcing(&[1], Err(Refusal::NoSuchSong));
-    assert_eq!(cancel(&legacy, ""), refusal(RequestError::CannotCancel));
+    let (ended, _removed) = announcing(&[1], Err(Refusal::NoSuchSong));
+    assert_eq!(cancel(&ended, ""), refusal(RequestError::NoAnnouncement));
     let for_guests = serve(Limits::default(), |call| match call {
         MockCall::Station(StationCall::MayAnnounce(call)) => {
             call.reply.refuse(RequestError::Forbidden("no"))

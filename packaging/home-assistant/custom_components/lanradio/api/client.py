@@ -123,8 +123,8 @@ class Client:
     async def play_stream(self, station: str, url: str) -> bool:
         """Interrupt the queue for a URL, and return whether it has started.
 
-        On an idle station, or with release 0.1.3, `enqueue` reports only a failure
-        within a second. After any failure, the queue continues.
+        On an idle station, `enqueue` reports only a failure within a second. After
+        any failure, the queue continues.
         """
         path = _path_of(station, "enqueue")
         added = await self._command(path, address=url, when="now")

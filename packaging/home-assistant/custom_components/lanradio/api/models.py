@@ -29,7 +29,7 @@ class Speaker:
             online=speaker["online"],
             version=speaker["version"],
             page=speaker["page"],
-            replaces=tuple(speaker.get("replaces", ())),
+            replaces=tuple(speaker["replaces"]),
         )
 
 
@@ -86,7 +86,6 @@ class NowPlaying:
     artist: str
     album: str
     cover: str | None
-    # None if the leader runs an older release.
     position_ms: int | None
     position_at: datetime
     is_advancing: bool
@@ -144,8 +143,7 @@ class Problem:
         """Parse a problem of the site's report."""
         return cls(
             code=problem["code"],
-            # Releases before 0.1.4 have only one level.
-            level=problem.get("level", "urgent"),
+            level=problem["level"],
             room=problem["room"],
             since=problem["since"],
             text=problem["text"],
@@ -173,10 +171,10 @@ class Site:
         """Parse the site's report."""
         return cls(
             id=site["id"],
-            former_ids=tuple(site.get("former_ids", ())),
+            former_ids=tuple(site["former_ids"]),
             name=site["name"],
             has_passphrase=site["key"],
-            rooms=tuple(map(Room.from_json, filter(_can_be_controlled, site["rooms"]))),
+            rooms=tuple(map(Room.from_json, site["rooms"])),
             stations=tuple(map(Station.from_json, site["stations"])),
             problems=tuple(map(Problem.from_json, site["problems"])),
             timetable_revision=site["timetable"]["revision"],
@@ -231,14 +229,6 @@ class Bells:
             silent_today=schedule["today"] in schedule["silent_days"],
             until_midnight=midnight - now,
         )
-
-
-def _can_be_controlled(room: Json) -> bool:
-    """Return whether a room takes part in the site.
-
-    Releases from before sites take no commands, and have a new id at each start.
-    """
-    return not all(speaker["outdated"] for speaker in room["speakers"])
 
 
 def _is_same_name(first: str, second: str) -> bool:

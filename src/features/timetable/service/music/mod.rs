@@ -11,7 +11,7 @@ use crate::api::error::{ErrorClass, RequestError};
 use crate::features::library::request::{Enqueue, EnqueueAt, When};
 use crate::features::library::service::SiteLibrary;
 use crate::features::timetable::problems;
-use crate::reporting::monitor::problem::{Condition, list};
+use crate::reporting::monitor::problem::Condition;
 use lanradio_core::site::{Saved, Site};
 use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Action, Rule, Timetable};
@@ -51,10 +51,7 @@ enum Finding {
     SingleSong(String),
     /// Only a search finds the music, so it has no kind.
     Searched,
-    Named {
-        kind: MusicKind,
-        is_misread_by_older_nodes: bool,
-    },
+    Named(MusicKind),
 }
 
 impl Music {
@@ -145,19 +142,10 @@ impl Music {
             self.checked.insert(name.clone(), check);
         }
         self.has_incomplete_rules = names.iter().any(|name| name.kind.is_none());
-        let older = older_computers(site);
         let condition = |name: &Name| match &self.checked.get(name)?.finding {
             Finding::Missing => Some(problems::of_missing_music(&name.text, name.kind)),
             Finding::SingleSong(title) => Some(problems::of_single_song(&name.text, title)),
-            Finding::Named {
-                kind,
-                is_misread_by_older_nodes: true,
-            } => Some(problems::of_misread_music(
-                &name.text,
-                *kind,
-                older.as_deref()?,
-            )),
-            Finding::Named { .. } | Finding::Searched => None,
+            Finding::Named(_) | Finding::Searched => None,
         };
         names.iter().filter_map(condition).collect()
     }
@@ -174,7 +162,7 @@ impl Music {
         }
         let completed = |rule: &Rule| match self.checked.get(&Name::of(rule)?)? {
             Check {
-                finding: Finding::Named { kind, .. },
+                finding: Finding::Named(kind),
                 is_stale: false,
             } => Some(Rule {
                 music_kind: Some(*kind),
@@ -238,10 +226,7 @@ impl Music {
         match (meaning.single_song(), meaning.kind()) {
             (Some(song), _) => Finding::SingleSong(song.title().into()),
             (None, None) => Finding::Searched,
-            (None, Some(kind)) => Finding::Named {
-                kind,
-                is_misread_by_older_nodes: meaning.is_misread_by_older_nodes(),
-            },
+            (None, Some(kind)) => Finding::Named(kind),
         }
     }
 
@@ -283,11 +268,4 @@ fn earlier_kind(new: &Rule, table: &Timetable) -> Option<MusicKind> {
 
 fn is_typo(error: &RequestError) -> bool {
     matches!(error.class(), ErrorClass::NotFound | ErrorClass::Invalid)
-}
-
-/// The names of the running nodes of release 0.1.2, which report no version. `None` if there are none.
-fn older_computers(site: &Site) -> Option<String> {
-    let nodes = site.neighbours().map(|node| &node.presence);
-    let older = nodes.filter(|node| node.version.is_empty() && !node.is_host);
-    list(older.map(|node| node.name.as_str()))
 }

@@ -177,14 +177,10 @@ impl Responder {
             self.prober.count_conflict(now);
         }
         if !disputed.is_empty() {
-            // A node of an earlier release announces without probing, and would otherwise take the name from the node that had it first.
-            if response.yields_to(&self.established) {
-                self.respond(&[], now);
-            }
             // Section 9: the names are probed again. They get no goodbye, which would withdraw the rival's entries too.
             let kept = self.established.filter(|name| !disputed.contains(name));
             self.divide_records(|name| has_name(&kept, name));
-            self.prober.dispute(now);
+            self.prober.start(now);
         }
         if !lost.is_empty() {
             self.rename(&lost, now);

@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use super::*;
-use lanradio_wire::mdns::Reaction;
 
 const NAME: &str = "bar on kitchen";
 const A: u8 = 1;
@@ -51,44 +50,12 @@ fn is_response(packet: &[u8]) -> bool {
     packet[2] & 0x80 != 0
 }
 
-/// A node of release 0.1.1: it announces without probing, and sends one packet a second at most.
-struct Legacy {
-    offer: Offer,
-    owed: u8,
-    next_ms: u64,
-}
-
-impl Legacy {
-    fn hear(&mut self, packet: &[u8], now_ms: u64) {
-        match Records::of(&self.offer).hear(packet, false) {
-            Some(Reaction::Announce) if self.owed == 0 => {
-                self.owed = 1;
-                self.next_ms = self.next_ms.max(now_ms + 120);
-            }
-            Some(Reaction::GiveWay) => {
-                self.offer.conflicts += 1;
-                self.owed = 2;
-            }
-            _ => {}
-        }
-    }
-
-    fn poll(&mut self, now_ms: u64) -> Option<Vec<u8>> {
-        (self.owed > 0 && now_ms >= self.next_ms).then(|| {
-            self.owed -= 1;
-            self.next_ms = now_ms + 1_000;
-            Records::of(&self.offer).announcement()
-        })
-    }
-}
-
 /// Delivers each multicast a millisecond later to every node, including its sender.
 #[derive(Default)]
 struct Link {
     seed: u64,
     now_ms: u64,
     nodes: Vec<Responder>,
-    legacy: Option<Legacy>,
     is_cut: bool,
     in_flight: Vec<Vec<u8>>,
     /// The multicasts of `nodes`, with their times in milliseconds.
@@ -123,14 +90,6 @@ impl Link {
         self.offer(self.nodes.len() - 1, services);
     }
 
-    fn start_legacy(&mut self, host: u8, port: u16) {
-        self.legacy = Some(Legacy {
-            offer: offer(host, 0, vec![page(port)]),
-            owed: 2,
-            next_ms: 0,
-        });
-    }
-
     fn offer(&mut self, node: usize, services: Vec<Service>) {
         let now = self.now();
         self.nodes[node].handle_offer(NAME.into(), services, now);
@@ -157,12 +116,6 @@ impl Link {
                     self.in_flight.push(packet);
                 }
             }
-            if let Some(legacy) = &mut self.legacy {
-                for packet in &arrived {
-                    legacy.hear(packet, self.now_ms);
-                }
-                self.in_flight.extend(legacy.poll(self.now_ms));
-            }
         }
     }
 
@@ -185,7 +138,7 @@ impl Link {
         wanted.map(|(at, _)| *at).collect()
     }
 
-    /// Lets the link settle, and returns how often each node was renamed. The legacy node comes last.
+    /// Lets the link settle, and returns how often each node was renamed.
     fn renames(&mut self) -> Vec<u8> {
         self.run(8_000);
         for node in &self.nodes {
@@ -193,7 +146,6 @@ impl Link {
             assert_eq!(node.host_conflicts, 0);
         }
         let offers = self.nodes.iter().map(|node| &node.offer);
-        let offers = offers.chain(self.legacy.iter().map(|node| &node.offer));
         offers.map(|offer| offer.conflicts).collect()
     }
 }
@@ -389,39 +341,6 @@ fn an_entry_that_another_computer_withdraws_is_announced_again() {
         .extend(page_records(2, 0).goodbye(&Records::default()));
     link.run(900);
     assert_eq!(link.sent, [(4_001, page_records(1, 0).announcement())]);
-}
-
-#[test]
-fn a_legacy_node_keeps_the_name_that_it_had_first() {
-    for (seed, host) in SEEDS.zip([1, 2, 3].into_iter().cycle()) {
-        let mut link = Link::new(seed);
-        link.start_legacy(host, 7_778);
-        link.run(3_000);
-        link.start(2, vec![page(7_777)]);
-        assert_eq!(link.renames(), [1, 0]);
-    }
-}
-
-#[test]
-fn a_legacy_newcomer_is_renamed_if_its_own_rule_says_so() {
-    for seed in SEEDS {
-        for (port, renames) in [(7_778, [0, 1]), (7_776, [1, 0])] {
-            let mut link = Link::settled(seed);
-            link.start_legacy(1, port);
-            assert_eq!(link.renames(), renames);
-        }
-    }
-}
-
-#[test]
-fn exactly_one_is_renamed_however_close_to_a_legacy_node_a_node_starts() {
-    for (seed, host) in (0..60).zip([1, 3].into_iter().cycle()) {
-        let mut link = Link::new(seed);
-        link.start_legacy(host, 7_777);
-        link.run(seed * 25);
-        link.start(2, vec![page(7_777)]);
-        assert_eq!(link.renames().iter().sum::<u8>(), 1);
-    }
 }
 
 #[test]

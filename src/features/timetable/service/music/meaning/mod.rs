@@ -167,23 +167,6 @@ impl<'a> Meaning<'a> {
         })
     }
 
-    /// Whether a node of release 0.1.2, which ignores the kind, may play something else. It tries saved playlists, radios and folders,
-    /// and then prefers a song to an album or an artist of the same name.
-    pub(super) fn is_misread_by_older_nodes(&self) -> bool {
-        let lookup = self.lookup;
-        let preferred = lookup
-            .saved_playlist()
-            .or_else(|| lookup.first(MusicKind::Radio))
-            .or_else(|| lookup.first(MusicKind::Folder));
-        match (preferred, self.kind) {
-            (Some((_, choice)), _) => choice != self.choice,
-            // It takes "title by artist" for words to search for.
-            (None, Some(MusicKind::Album)) if !lookup.is_album_title() => true,
-            (None, Some(MusicKind::Album | MusicKind::Artist)) => lookup.song().is_some(),
-            (None, kind) => kind.is_some_and(|kind| kind != MusicKind::Song),
-        }
-    }
-
     /// The choice to enqueue.
     ///
     /// # Errors
@@ -233,11 +216,6 @@ impl Lookup<'_> {
     fn is_one_song(self, choice: &Choice) -> bool {
         let songs = choice.songs(self.catalog, self.saved);
         songs.is_ok_and(|songs| songs.len() == 1)
-    }
-
-    fn is_album_title(self) -> bool {
-        let mut albums = self.catalog.albums_named(self.text);
-        albums.any(|album| fold(album.title()) == fold(self.text))
     }
 
     fn saved_playlist(self) -> Option<(MusicKind, Choice)> {

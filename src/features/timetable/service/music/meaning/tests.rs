@@ -92,14 +92,3 @@ fn author_is_warned_only_if_the_name_could_mean_other_music() {
         assert_eq!(warning(typed), None, "{typed}");
     }
 }
-
-#[test]
-fn older_nodes_misread_new_kinds_title_tracks_and_shared_names() {
-    let is_misread = |typed| resolve(typed, |meaning| meaning.is_misread_by_older_nodes()).unwrap();
-    for typed in ["Jazz", "1960s", "Mix", "Green Door", "genre:Folk"] {
-        assert!(is_misread(typed), "{typed}");
-    }
-    for typed in ["Vee", "Folk", "Paper", "song:Boats"] {
-        assert!(!is_misread(typed), "{typed}");
-    }
-}
