@@ -1,11 +1,10 @@
-//! Fuzz target for HTTP bodies: proposals to a leader in both formats, and plans and frame blocks for its successor.
+//! Fuzz target for HTTP bodies: proposals to a leader , and plans and frame blocks for its successor.
 //!
 //! Each is accepted or rejected. The node then plays, covers and leads with what it accepted, and its lists and memory stay bounded.
 #![no_main]
 
 mod station;
 
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::queue::MAX_ENTRIES;
 use lanradio_media::frame_store::FrameStore;
 use lanradio_wire::block::Block;
@@ -17,19 +16,18 @@ const BUDGET: u64 = 100_000;
 
 fuzz_target!(|input: &[u8]| {
     let mut bytes = Bytes(input);
-    match bytes.byte().unwrap_or_default() % 4 {
-        0 => proposal(ProposalFormat::Legacy, bytes.0),
+    match bytes.byte().unwrap_or_default() % 3 {
+        0 => proposal(bytes.0),
         1 => plan(bytes.0),
-        2 => blocks(bytes.0),
-        _ => proposal(ProposalFormat::Current, bytes.0),
+        _ => blocks(bytes.0),
     }
 });
 
-fn proposal(format: ProposalFormat, bytes: &[u8]) {
+fn proposal(bytes: &[u8]) {
     let mut world = World::new(Part::Leader);
     for _ in 0..2 {
         let before = world.subject.node().rejected().values().sum::<u64>();
-        let taken = world.subject.handle_proposal(format, bytes, world.now);
+        let taken = world.subject.handle_proposal(bytes, world.now);
         let after = world.subject.node().rejected().values().sum::<u64>();
         assert_eq!(taken.is_err(), after > before, "refused and not counted");
         for _ in 0..10 {

@@ -1,4 +1,4 @@
-//! Fuzz target for the responses to a request for a plan, in the current and the legacy format.
+//! Fuzz target for the responses to a request for a plan.
 //!
 //! A response is installed or rejected. An installed plan answers every query, and a node can take over with it and serve it.
 #![no_main]
@@ -41,19 +41,13 @@ fn install(bytes: &[u8]) {
         counter: 1,
         leader: NodeId(1),
     };
-    let situation = (NodeId(2), term, FrameIndex(0));
     // The second response is a duplicate.
     for _ in 0..2 {
         let response = Response::from_bytes(bytes, name).expect("the true name is accepted");
-        if sync
-            .handle_response(&mut plan, response, situation)
-            .is_err()
-        {
-            return;
-        }
+        sync.handle_response(&mut plan, response, term, FrameIndex(0));
     }
     query(&plan);
-    lead(&mut plan, &mut sync, situation);
+    lead(&mut plan, &mut sync);
 }
 
 fn query(plan: &Plan) {
@@ -68,11 +62,11 @@ fn query(plan: &Plan) {
     }
     assert!(queue.playable().count() + queue.playable_fallback().count() <= queue.len());
     assert!(queue.count_unavailable().total() <= queue.len());
-    let _ = (plan.is_exhausted(), plan.legacy_bytes());
+    let _ = (plan.is_exhausted(), plan.matches_name());
 }
 
-fn lead(plan: &mut Plan, sync: &mut PlanSync, situation: (NodeId, Term, FrameIndex)) {
-    sync.take_over(plan, 1, situation);
+fn lead(plan: &mut Plan, sync: &mut PlanSync) {
+    sync.take_over(plan, 1, FrameIndex(0));
     plan.timeline.prune(FrameIndex(1 << 20));
     if plan.timeline.closed_end().is_none() {
         plan.timeline.close(1);
@@ -87,9 +81,8 @@ fn lead(plan: &mut Plan, sync: &mut PlanSync, situation: (NodeId, Term, FrameInd
         });
         plan.apply(1, Op::Pass(entry.id));
     }
-    plan.widen();
     plan.publish();
-    for want in [Want::Legacy, Want::State, Want::Since(Stamp::default())] {
+    for want in [Want::State, Want::Since(Stamp::default())] {
         let request = PlanRequest {
             digest: plan.digest(),
             want,

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use lanradio_core::engine::{self, Datagram, Engine, EngineOutput};
 use lanradio_core::playout::player::{self, Decision};
-use lanradio_core::station::legacy::PlanError;
-use lanradio_core::station::node::{Config, Fetch, Frames, NodeOutput, ProposalFormat};
+use lanradio_core::station::node::{Config, Fetch, Frames, NodeOutput};
+use lanradio_core::station::plan_error::PlanError;
 use lanradio_core::station::queue::{EntryId, Finished, Label, Place, Turn};
 use lanradio_core::station::replication::Response;
 use lanradio_core::station::roster::MAX_NODES;
@@ -255,9 +255,7 @@ impl World {
                 let raw = bytes.some()?;
                 let digest = PlanDigest(u32::from_le_bytes([bytes.byte()?, 0, 0, 0]));
                 let _ = self.subject.handle_plan(digest, raw, self.now);
-                for format in [ProposalFormat::Current, ProposalFormat::Legacy] {
-                    let _ = self.subject.handle_proposal(format, raw, self.now);
-                }
+                let _ = self.subject.handle_proposal(raw, self.now);
             }
         }
         self.take_outputs();

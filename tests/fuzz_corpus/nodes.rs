@@ -4,10 +4,8 @@ use std::collections::BTreeSet;
 
 use lanradio::wire::block::Block;
 use lanradio::wire::{NodeId, TrackId};
-use lanradio_core::station::legacy;
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::queue::{
-    self, Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, Queue, Stamp,
+    self, Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, Stamp,
 };
 use lanradio_core::station::replication::{PlanRequest, Want};
 
@@ -98,21 +96,18 @@ fn proposal(frames: Option<u64>, title: &str, owner: u64) -> Proposal {
     }
 }
 
-/// A leader's plan in the released format, as a snapshot, as a state and as operations, and a truncated copy of each.
+/// A leader's plan as a snapshot, as a state and as operations, and a truncated copy of each.
 pub(crate) fn plan_seeds() -> Vec<Vec<u8>> {
     let mut world = World::new(Part::Leader);
     let before = world.subject.node().plan().queue().stamp();
     let added = proposal(Some(100), "song", 1 << 32).to_bytes();
-    let taken = world
-        .subject
-        .handle_proposal(ProposalFormat::Current, &added, world.now);
+    let taken = world.subject.handle_proposal(&added, world.now);
     taken.expect("a proposal of its partner");
     world.advance(20);
     let wants = [
         Want::Since(Stamp::default()),
         Want::State,
         Want::Since(before),
-        Want::Legacy,
     ];
     let engine = &mut world.subject;
     let digest = engine.node().plan().digest();
@@ -150,8 +145,7 @@ pub(crate) fn http_seeds() -> Vec<Vec<u8>> {
         kind(2, block[..30].to_vec()),
     ];
     for proposal in proposals {
-        seeds.push(kind(0, legacy::submission_of(&proposal, &Queue::default())));
-        seeds.push(kind(3, proposal.to_bytes()));
+        seeds.push(kind(0, proposal.to_bytes()));
     }
     seeds.extend(plan_seeds().into_iter().map(|plan| kind(1, plan)));
     seeds
@@ -188,20 +182,18 @@ fn node_corpus_reaches_every_role_and_rejection_reason() {
 }
 
 #[test]
-fn http_corpus_has_accepted_and_refused_submissions_plans_and_blocks() {
-    let is_taken = |format, bytes: &[u8]| {
+fn http_corpus_has_accepted_and_refused_proposals_plans_and_blocks() {
+    let is_taken = |bytes: &[u8]| {
         let mut world = World::new(Part::Leader);
-        let result = world.subject.handle_proposal(format, bytes, world.now);
+        let result = world.subject.handle_proposal(bytes, world.now);
         result.is_ok()
     };
     let mut said = BTreeSet::new();
     for input in read("http") {
         let (kind, bytes) = input.split_first().expect("a kind");
         said.insert(match kind {
-            0 if is_taken(ProposalFormat::Legacy, bytes) => "submission taken",
-            0 => "submission refused",
-            3 if is_taken(ProposalFormat::Current, bytes) => "proposal taken",
-            3 => "proposal refused",
+            0 if is_taken(bytes) => "proposal taken",
+            0 => "proposal refused",
             1 if World::new(Part::Heir).plan(bytes) => "plan taken",
             1 if true_name(bytes).is_some() => "plan not asked for",
             1 => "plan refused",
@@ -215,17 +207,15 @@ fn http_corpus_has_accepted_and_refused_submissions_plans_and_blocks() {
         "plan taken",
         "proposal refused",
         "proposal taken",
-        "submission refused",
-        "submission taken",
     ] {
         assert!(said.contains(what), "{what}: {said:?}");
     }
 }
 
 #[test]
-fn plan_corpus_has_accepted_and_rejected_plans_of_both_formats() {
+fn plan_corpus_has_accepted_and_rejected_plans() {
     let kinds = read("plan")
         .into_iter()
-        .map(|plan| (plan.starts_with(&[0xff; 10]), true_name(&plan).is_some()));
-    assert_eq!(BTreeSet::from_iter(kinds).len(), 4);
+        .map(|plan| true_name(&plan).is_some());
+    assert_eq!(BTreeSet::from_iter(kinds).len(), 2);
 }

@@ -168,9 +168,9 @@ pub enum Refusal {
     #[error("the station did not respond; try again")]
     #[n(4)]
     NoAnswer,
-    /// The cache cannot hold the song up to that position. Releases up to 0.1.3 refuse anything 15 minutes beyond what is encoded.
+    /// The cache cannot hold the song up to that position.
     #[error(
-        "the sender cannot encode that far ahead; seek in smaller steps, or update it and give it a larger --cache"
+        "the sender cannot encode that far ahead; seek in smaller steps, or give it a larger --cache"
     )]
     #[n(5)]
     NotReady,

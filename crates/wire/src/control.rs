@@ -226,9 +226,7 @@ impl EndReason {
 }
 
 /// A stretch of frames without a pause.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct RunInfo {
     /// Its first frame.
     #[n(0)]

@@ -307,7 +307,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::control::{ControlError, MAX_BYTES, Message, VERSION};
+    use crate::control::{ControlError, Message, VERSION};
 
     fn message(report: Report) -> Message {
         Message::Report(Box::new(NodeReport {
@@ -352,7 +352,7 @@ mod tests {
     fn the_largest_report_fits_in_a_datagram_many_times() {
         let message = message(largest().bounded());
         let bytes = message.to_bytes();
-        assert!(bytes.len() <= MAX_BYTES / 6, "{} bytes", bytes.len());
+        assert!(bytes.len() <= 247, "{} bytes", bytes.len());
         assert_eq!(Message::parse(&bytes), Ok(message));
     }
 

@@ -9,7 +9,6 @@ use crate::api::request::{Done, Request};
 use crate::features::station::news::{Queue, Rooms};
 use crate::sources::upload::uploads::Upload;
 use lanradio_catalog::SongId;
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_wire::command::Change;
@@ -195,8 +194,6 @@ pub struct OnAir {
 /// Another node proposes changes to the queue.
 #[derive(Debug)]
 pub struct Propose {
-    /// The encoding of `bytes`.
-    pub format: ProposalFormat,
     /// The proposal.
     pub bytes: Vec<u8>,
 }

@@ -49,8 +49,6 @@ pub(super) struct Flags {
     pub(super) is_host: bool,
     /// `--replace`.
     pub(super) replaces: bool,
-    /// The node's id is one of releases 0.1.2 to 0.1.4.
-    pub(super) seems_legacy: bool,
 }
 
 impl Flags {
@@ -123,7 +121,6 @@ impl Default for Flags {
             room: RoomValues::default(),
             is_host: false,
             replaces: false,
-            seems_legacy: false,
         }
     }
 }

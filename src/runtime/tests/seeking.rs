@@ -35,13 +35,6 @@ fn playing(files: &[&str], is_guest: bool, sender_flags: &Flags) -> (World, Id, 
     (world, room, sender)
 }
 
-fn legacy() -> Flags {
-    Flags {
-        seems_legacy: true,
-        ..flags()
-    }
-}
-
 /// Seeks, and asserts that the room plays the target a second and a half later.
 #[track_caller]
 fn seek(world: &mut World, room: Id, frame: u64) {
@@ -240,35 +233,6 @@ fn near_seek_cancels_a_far_one() {
     world.run(2.0);
     assert_eq!(world.queue(room)["seeking_to_ms"], Value::Null);
     assert!(matches!(world[room].runs()[..], [_, ("hour", 0, _)]));
-}
-
-#[test]
-#[ignore = "slow"]
-fn whole_song_is_encoded_beside_a_legacy_node() {
-    let (mut world, room, _) = playing(&["hour"], false, &flags());
-    world.listen("old", &legacy());
-    world.run(2.0);
-    world.change(room, Change::Seek(45 * MINUTE));
-    world.until("the jump", |world| world[room].runs().len() > 1);
-    assert!(world.disk.frames_encoded("hour") > 45 * MINUTE);
-}
-
-#[test]
-#[ignore = "slow"]
-fn seek_beyond_the_cache_of_a_legacy_sender_is_refused_with_a_remedy() {
-    let (mut world, room) = recording(
-        false,
-        &Flags {
-            cache_bytes: 1 << 20,
-            ..legacy()
-        },
-    );
-    let request = ChangeQueue {
-        number: 1,
-        change: Change::Seek(59 * MINUTE),
-    };
-    let error = world.ask(room, request).unwrap_err().to_string();
-    assert!(error.contains("--cache"), "{error}");
 }
 
 #[test]

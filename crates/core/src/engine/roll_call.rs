@@ -89,7 +89,7 @@ fn listeners(node: &Node, now: Instant) -> impl Iterator<Item = Listener<'_>> {
     });
     let others = node.roster().peers().filter_map(|(id, peer)| {
         let report = peer.report.map(|(report, _)| report);
-        // Nodes of release 0.1.0 do not announce a volume.
+        // Bridges and relays announce no volume.
         let listens = peer.volume.is_some() || report.is_some_and(|report| report.listens);
         listens.then(|| Listener {
             node: id,

@@ -107,14 +107,14 @@ impl Engine {
         self.unicast.subscribers.addrs().len()
     }
 
-    /// Whether the leader cannot serve this node: it is a legacy node or a bridge, or it is full.
+    /// Whether the leader cannot serve this node: it is a bridge, or it is full.
     pub fn must_poll(&self) -> bool {
         self.node
             .leader()
             .is_some_and(|leader| !self.can_serve(leader))
     }
 
-    /// Reports that a current node at `leader` leads `station`, or is a candidate to found it. This node subscribes if it needs to hear it.
+    /// Reports that the node at `leader` leads `station`, or is a candidate to found it. This node subscribes if it needs to hear it.
     pub fn handle_contact(&mut self, leader: SocketAddr, station: StationId, now: Instant) {
         self.now = self.now.max(now);
         self.node.handle_contact(station);
@@ -177,11 +177,7 @@ impl Engine {
             && !self.node.is_behind_bridge()
         {
             let nodes = self.node.leader().into_iter().chain(self.node.successors());
-            wanted.extend(
-                nodes
-                    .filter(|(node, _)| node.is_current())
-                    .map(|(_, addr)| addr),
-            );
+            wanted.extend(nodes.map(|(_, addr)| addr));
         }
         let subscriptions = &mut self.unicast.subscriptions;
         for (to, request) in subscriptions.handle_timeout((station, &wanted), self.now) {
@@ -240,12 +236,7 @@ impl Engine {
             Status::Active {
                 leader: Some((leader, addr)),
             } if leader != self.node.config().node => {
-                let addr = on_link_of(from, addr);
-                if leader.is_current() {
-                    self.handle_contact(addr, answer.station, self.now);
-                } else if self.node.needs_to_hear(addr, answer.station) {
-                    self.node.poll(addr);
-                }
+                self.handle_contact(on_link_of(from, addr), answer.station, self.now);
             }
             _ => {}
         }
@@ -312,10 +303,7 @@ impl Engine {
         match message {
             // The other leader may not hear the group. A subscription makes this node send it heartbeats, too.
             Message::Heartbeat(beat)
-                if leads
-                    && beat.station == station
-                    && beat.term.leader.is_current()
-                    && !beat.succession.is_bridged() =>
+                if leads && beat.station == station && !beat.succession.is_bridged() =>
             {
                 self.handle_contact(from, station, self.now);
             }
@@ -324,13 +312,7 @@ impl Engine {
                     self.unicast.used_in = Some(station);
                 }
                 let must_subscribe = leads && self.is_unicast_only();
-                if must_subscribe && !hello.node.is_current() {
-                    self.warn_once(format!(
-                        "{} runs an older lanradio, which does not support --unicast: it has no live sound, and sends some music by \
-                         multicast; update it",
-                        hello.name
-                    ));
-                } else if must_subscribe && !self.unicast.subscribers.contains(from) {
+                if must_subscribe && !self.unicast.subscribers.contains(from) {
                     // A node that joins during a pause has no other way to learn that the station is unicast only.
                     self.answer((from, Cookie::default()), Status::Challenge);
                 }
@@ -378,10 +360,8 @@ impl Engine {
         self.node.leader().is_some_and(|(_, leader)| leader == addr)
     }
 
-    fn can_serve(&self, (node, addr): (NodeId, SocketAddr)) -> bool {
-        node.is_current()
-            && !self.node.is_behind_bridge()
-            && !self.unicast.subscriptions.is_refused_by(addr, self.now)
+    fn can_serve(&self, (_, addr): (NodeId, SocketAddr)) -> bool {
+        !self.node.is_behind_bridge() && !self.unicast.subscriptions.is_refused_by(addr, self.now)
     }
 
     /// The nodes that get a copy of a group message: those at the other end of a subscription, and the leader, which may have no multicast.
@@ -457,15 +437,12 @@ impl Engine {
                     .push_back(EngineOutput::Unicast { to, message });
             }
         }
-        let roster = self.node.roster();
-        if roster.peers().all(|(node, _)| node.is_current()) {
-            for message in bundles(batch.for_group) {
-                self.outputs
-                    .push_back(EngineOutput::Node(NodeOutput::Control {
-                        to: None,
-                        message,
-                    }));
-            }
+        for message in bundles(batch.for_group) {
+            self.outputs
+                .push_back(EngineOutput::Node(NodeOutput::Control {
+                    to: None,
+                    message,
+                }));
         }
     }
 

@@ -20,7 +20,7 @@ pub(super) const COUNTS_IN_CONTEST: Duration = Duration::from_secs(3);
 /// A room counts against another side's stop only after this time. That side's rooms may join before the document reports
 /// the stop, which can take several beacons.
 const COUNTS_AGAINST_STOP: Duration = Duration::from_secs(15);
-/// How long a follower waits for its leader to act on an end that the site reports. A leader of the earlier release never acts.
+/// How long a follower waits for its leader to act on an end that the site reports.
 pub(super) const LEADER_ACTS_WITHIN: Duration = Duration::from_secs(3);
 /// The delay before a node rewrites a `started` field that another node has overwritten. It doubles each time, so that two stations with
 /// one name do not wear out the disks.

@@ -168,7 +168,7 @@ impl Resumer {
                 } else {
                     Merge::AfterPowerCut
                 };
-                let merges = !self.has_recorded && !node.plan().is_legacy();
+                let merges = !self.has_recorded;
                 self.has_recorded = true;
                 self.has_written = true;
                 Job::Replace {

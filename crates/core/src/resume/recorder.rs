@@ -11,7 +11,6 @@ use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, Op, RequestId, Snapshot, Stamp};
-use crate::token_bucket::TokenBucket;
 use lanradio_wire::FRAME;
 use lanradio_wire::site::resume::Side;
 use lanradio_wire::time::Instant;
@@ -29,10 +28,6 @@ const COMPACT_AFTER: usize = 20_000;
 /// The delay after a failed write. It doubles with each further failure, up to [`MAX_RETRY_DELAY`].
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(1_200);
-/// A leader of the earlier release sends no operations, so every change requires a snapshot. This limits their average write rate.
-const LEGACY_BYTES_PER_SECOND: u64 = 40;
-/// How far snapshots may run ahead of that rate.
-const LEGACY_BURST_SECONDS: u32 = 6 * 3_600;
 
 /// What to write.
 #[derive(Debug)]
@@ -58,8 +53,6 @@ pub(super) struct Recorder {
     /// Nothing is written before this time.
     next_write_at: Instant,
     retry_delay: DoublingDelay,
-    /// Limits the rate of snapshots under a legacy leader, with one token for each `LEGACY_BYTES_PER_SECOND` bytes.
-    snapshots: TokenBucket,
 }
 
 impl Recorder {
@@ -75,7 +68,6 @@ impl Recorder {
             written_at: now,
             next_write_at: now,
             retry_delay: DoublingDelay::new(RETRY_AFTER, MAX_RETRY_DELAY),
-            snapshots: TokenBucket::with_capacity(Duration::from_secs(1), LEGACY_BURST_SECONDS),
         }
     }
 
@@ -113,9 +105,8 @@ impl Recorder {
         if now < self.next_write_at {
             return None;
         }
-        let may_replace = !plan.is_legacy() || self.snapshots.is_ready(now);
         let write = match &self.file {
-            Some((_, written)) if self.ops.is_some() || !may_replace => {
+            Some((_, written)) if self.ops.is_some() => {
                 let song = |position: &Position| position.cues.first().map(|(id, _)| *id);
                 let every = if song(written) == song(&self.position) {
                     POSITION_EVERY
@@ -128,11 +119,6 @@ impl Recorder {
                 Write::Append(self.take_record()?)
             }
             _ => {
-                if plan.is_legacy() {
-                    let bytes = 4_096 + 128 * plan.queue().len() as u64;
-                    let tokens = u32::try_from(bytes / LEGACY_BYTES_PER_SECOND).unwrap_or(u32::MAX);
-                    self.snapshots.spend(tokens, now);
-                }
                 self.file = Some((self.seen, self.position.clone()));
                 self.ops = Some(Vec::new());
                 self.weight = 0;

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
@@ -28,15 +28,19 @@ const DUCKED_DB: f32 = -15.0;
 const MAX_KEPT: usize = 4 * MAX_VOICES;
 
 /// An announcement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Voice {
     /// Its track, which is copied like a song's.
+    #[n(0)]
     pub id: TrackId,
     /// The node that encodes it.
+    #[n(1)]
     pub owner: NodeId,
     /// Its length; `None` while it is still being spoken into a microphone.
+    #[n(2)]
     pub frames: Option<u64>,
     /// The index of its first frame; `None` until it is scheduled.
+    #[n(3)]
     pub first: Option<FrameIndex>,
 }
 
@@ -68,17 +72,21 @@ impl Voice {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 struct Fade {
+    #[n(0)]
     frames: Range<FrameIndex>,
+    #[n(1)]
     rises: bool,
 }
 
 /// The voices and fades that are mixed over the spans of a timeline.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Overlay {
     /// The voices, in play order.
+    #[n(0)]
     pub voices: Vec<Voice>,
+    #[n(1)]
     fades: Vec<Fade>,
 }
 

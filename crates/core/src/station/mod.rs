@@ -6,7 +6,7 @@
 //! * [`plan`]: the queue and the timeline together, identified by a digest; [`plan_error`]: why a received one is rejected
 //! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
 //! * [`undo`]: the songs that users have recently removed
-//! * [`replication`]: copying the plan and the packets; [`legacy`]: the adapter for earlier releases
+//! * [`replication`]: copying the plan and the packets
 //! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
 //! * [`arrival_clock`]: when the leader's next frame should arrive
@@ -33,7 +33,6 @@ pub mod directory;
 mod election;
 mod flaws;
 pub mod frame_history;
-pub mod legacy;
 pub mod mix;
 pub mod multicast_health;
 pub mod node;

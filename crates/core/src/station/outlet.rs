@@ -19,7 +19,6 @@ use super::timeline::KEPT_FRAMES;
 use crate::playout::player::PREROLL;
 use lanradio_wire::command::Hush;
 use lanradio_wire::control::{Heartbeat, Message};
-use lanradio_wire::election::{Refusal, VoteResponse};
 use lanradio_wire::ids::{Numbering, ShortTerm};
 use lanradio_wire::media::Flags;
 use lanradio_wire::probe::Time;
@@ -191,21 +190,6 @@ impl Outlet {
                     waited_us: u32::try_from(now.since(arrived).as_micros()).ok()?,
                     rate_sigma_ppb: RATE_SIGMA_PPB,
                     doubted: false,
-                })
-            }
-            // A node of release 0.1.0 does not know about bridges and may stand for election, so refuse it in the leader's name.
-            Message::Ask(ask) if ask.station == station && self.replies.spend(now) => {
-                Message::Reply(VoteResponse {
-                    station,
-                    node: beat.term.leader,
-                    candidate: ask.node,
-                    attempt: ask.attempt,
-                    round: ask.round,
-                    refusal: Some(Refusal::Leads),
-                    counter: beat.term.counter,
-                    plan: beat.plan,
-                    version: 0,
-                    http_port: 0,
                 })
             }
             Message::Nack(nack) if nack.station == station => {

@@ -14,7 +14,7 @@ const SECOND: u64 = 1_000_000;
 /// Adds a sender with a 60 ms buffer and three listeners without a copy. The first listener uses that buffer, and the other two adapt.
 fn adapting(world: &mut World, loss_permille: u64, delay_us: (u64, u64)) {
     world.buffer = Duration::from_millis(60);
-    world.starts_legacy = true; // a subscription would make most repairs unnecessary
+    world.refuses_subscriptions = true; // a subscription would make most repairs unnecessary
     world.network.loss_permille = loss_permille;
     world.network.delay_us = delay_us;
     world.add_sender(&Feed::of(&[18_000]));

@@ -329,33 +329,18 @@ fn room_beyond_the_subscriber_limit_is_refused_and_polls_until_a_place_is_free()
 }
 
 #[test]
-fn legacy_nodes_get_no_new_message_and_rooms_poll_them() {
+fn rooms_poll_a_leader_that_refuses_subscriptions() {
     for standby in [true, false] {
         let mut world = World::new(1);
-        world.starts_legacy = true;
+        world.refuses_subscriptions = true;
         let mut world = station(world, &[Good, Good], true);
-        world.starts_legacy = false;
         world.multicast.insert(2, Lossy(1_000));
         world.add_listener(standby);
         world.run_for(3 * SECOND);
         let covers = count(&world, Counter::Covers);
         assert_gapless(&mut world, 10);
         assert_eq!(count(&world, Counter::Covers), covers);
-        assert!(!world.sent.contains_key(&Traffic::Subscriptions));
-    }
-}
-
-#[test]
-fn room_without_multicast_follows_a_legacy_heir() {
-    for seed in seeds() {
-        let mut world = station(World::new(seed), &[Good, Lossy(1_000)], true);
-        world.starts_legacy = true;
-        world.add_listener(true);
-        world.run_for(3 * SECOND);
-        world.strike(&Fault::Crash(0));
-        assert_gapless(&mut world, 5);
-        assert_eq!(world.leaders(), [2], "{}", world.told());
-        assert_one_leader(&world);
+        assert!(world.hosts[2].engine.must_poll());
     }
 }
 
@@ -414,11 +399,4 @@ fn sender_warns_once_where_unicast_only_cannot_have_its_effect() {
     world.hosts[late].engine.set_unicast_only();
     world.run_for(3 * SECOND);
     assert_eq!(warnings(&world, "--unicast has no effect"), 1);
-
-    let mut world = station(World::new(1), &[Good; 2], true);
-    world.hosts[0].engine.set_unicast_only();
-    world.starts_legacy = true;
-    world.add_listener(false);
-    world.run_for(3 * SECOND);
-    assert_eq!(warnings(&world, "does not support --unicast"), 1);
 }

@@ -35,7 +35,7 @@ fn run_until_founded(world: &mut World, sender: usize) {
 #[test]
 fn the_founder_of_the_next_station_earns_a_repair_budget() {
     let mut world = World::new(1);
-    world.starts_legacy = true; // a subscriber would have a budget of its own
+    world.refuses_subscriptions = true; // a subscriber would have a budget of its own
     world.add_sender(&Feed::of(&[3_000]));
     let room = world.add_listener(false);
     world.run_for(SECOND);

@@ -83,7 +83,6 @@ fn plan_requests(world: &mut World, seconds: u64) -> u64 {
         .unwrap_or(0)
 }
 
-/// Legacy leaders can announce a digest that their plan does not have.
 #[test]
 fn failed_plan_fetches_back_off_and_recover() {
     for answer in [Some(b"no plan".to_vec()), None] {

@@ -9,8 +9,8 @@ use super::{Member, MemberOutput};
 use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::reporting::notice::Notice;
 use lanradio_core::station::Frames;
-use lanradio_core::station::legacy::MAX_PLAN_BYTES;
-use lanradio_core::station::node::{Fetch, ProposalFormat};
+use lanradio_core::station::node::Fetch;
+use lanradio_core::station::plan_error::MAX_PLAN_BYTES;
 use lanradio_core::station::queue::{Entry, SharedEntry};
 use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_media::frame_store::Kept;
@@ -120,8 +120,8 @@ impl Member {
         }
     }
 
-    pub(super) fn propose(&mut self, leader: SocketAddr, format: ProposalFormat, bytes: Vec<u8>) {
-        self.request(Purpose::Proposal, leader, format.path().into(), Some(bytes));
+    pub(super) fn propose(&mut self, leader: SocketAddr, bytes: Vec<u8>) {
+        self.request(Purpose::Proposal, leader, "/queue".into(), Some(bytes));
     }
 
     /// Reports the progress of a standby's copies. Other nodes keep none worth reporting.

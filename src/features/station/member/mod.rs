@@ -238,7 +238,7 @@ impl Member {
             NodeOutput::Control { to, message } => self.emit(MemberOutput::Control { to, message }),
             // The engine has passed it to the player.
             NodeOutput::Repair(_) => {}
-            NodeOutput::Propose { to, format, bytes } => self.propose(to, format, bytes),
+            NodeOutput::Propose { to, bytes } => self.propose(to, bytes),
             NodeOutput::Fetch(fetch) => self.fetch(fetch),
             NodeOutput::Event(event) => return self.handle_event(event),
         }

@@ -109,10 +109,10 @@ impl Member {
 
     fn accept_proposal(
         &mut self,
-        Propose { format, bytes }: Propose,
+        Propose { bytes }: Propose,
         now: Instant,
     ) -> Result<(), RequestError> {
-        Ok(self.engine.handle_proposal(format, &bytes, now)?)
+        Ok(self.engine.handle_proposal(&bytes, now)?)
     }
 
     /// Sends the command to the leader, and returns its number.

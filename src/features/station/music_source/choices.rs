@@ -2,13 +2,11 @@
 
 use super::batches::{Addition, Origin};
 use super::streams::Stream;
-use super::wishes::waiting_wishes;
 use crate::api::error::RequestError;
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::member::Member;
 use crate::sources::radio::Reach;
 use lanradio_core::site::Saved;
-use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, Place, Shuffled, Turn};
 
 /// The playable songs of a request, and the number of songs that are unavailable.
@@ -55,13 +53,9 @@ pub(super) fn additions(
     origins: Vec<Origin>,
     mut place: Place,
     turn: Turn,
-    node: &Node,
 ) -> Vec<Addition> {
     let addition = |(&id, origin)| {
-        // With a leader of an earlier release, any place but the end costs a command for each song.
-        let is_appended = place == Place::End && node.plan().is_legacy();
-        let next = if is_appended { place } else { Place::After(id) };
-        let place = std::mem::replace(&mut place, next);
+        let place = std::mem::replace(&mut place, Place::After(id));
         Addition {
             id,
             place,
@@ -80,14 +74,10 @@ pub(super) fn marks_of(enqueue: &Enqueue, seed: u64, songs: usize) -> Vec<EntryI
 }
 
 /// The place of a request's first song.
-pub(super) fn first_place(when: When, node: &Node) -> Place {
+pub(super) fn first_place(when: When) -> Place {
     match when {
         When::End => Place::End,
         When::Before(entry) => Place::Before(entry),
-        // A leader of an earlier release does not support wishes.
-        When::Wish if node.plan().is_legacy() => waiting_wishes(node)
-            .last()
-            .map_or(Place::Next, Place::After),
         When::Now | When::Next | When::Wish | When::Replace => Place::Next,
     }
 }

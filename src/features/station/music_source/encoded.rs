@@ -142,8 +142,7 @@ impl MusicSource {
         };
         let frames = member.frames.end(old);
         let is_due = frames >= crate::base::debug::recording_frames().unwrap_or(RECORDING_FRAMES);
-        // A leader of an earlier release cannot tell a new encoding from the old one.
-        if !is_due || member.engine.node().plan().is_legacy() {
+        if !is_due {
             return;
         }
         let Some(new) = member.begin_encoding(radio, 0) else {

@@ -242,7 +242,7 @@ impl Waiting {
             .ids
             .first()
             .is_some_and(|first| queue.knows(*first));
-        if has_songs && !self.marks.is_empty() && !member.engine.node().plan().is_legacy() {
+        if has_songs && !self.marks.is_empty() {
             member.engine.remove_songs(self.marks.drain(..));
         }
         let progress = self.take_step(member, now)?;
@@ -304,7 +304,6 @@ impl Waiting {
         let is_shown = |command| queue.receipt(RequestId::Command(command)).is_some();
         Ok(match self.step {
             Step::Answer | Step::AwaitRemoval(_) => Progress::Done,
-            _ if engine.node().is_placing() => Progress::Waiting,
             Step::CheckWish(wish) => {
                 if let Err(error) = wish.check(engine.node()) {
                     engine.withdraw_song(first);
@@ -333,10 +332,8 @@ impl Waiting {
             Step::AwaitPlay(command) if !is_shown(command) && engine.node().is_asking() => {
                 Progress::Waiting
             }
-            // The leader's answer can arrive before its queue does. The queue of an earlier release has no receipts.
-            Step::AwaitPlay(command) if !is_shown(command) && !engine.node().plan().is_legacy() => {
-                Progress::Opening
-            }
+            // The leader's answer can arrive before its queue does.
+            Step::AwaitPlay(command) if !is_shown(command) => Progress::Opening,
             Step::AwaitPlay(_) => match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
                 Some(cued) if cued.id == chosen && cued.packets.is_none() && !cued.is_missing => {
                     Progress::Opening

@@ -51,14 +51,13 @@ impl Preparing {
         }
         let on_air = node.plan().timeline.span_at(node.play_position());
         let is_playing = on_air.is_some_and(|span| span.entry().is_some()) && !queue.is_paused();
-        // An address was opened before the request was accepted, and a legacy leader makes no quick cuts.
+        // An address was opened before the request was accepted.
         let is_address =
             (member.given_item(song)).is_some_and(|item| address_of(&item.path).is_some());
         let own = queue
             .get(song)
             .filter(|entry| entry.owner == node.config().node);
-        let Some(entry) = own.filter(|_| is_playing && !is_address && !node.plan().is_legacy())
-        else {
+        let Some(entry) = own.filter(|_| is_playing && !is_address) else {
             return Readiness::Play;
         };
         self.has_begun = true;

@@ -66,8 +66,7 @@ impl Freshness {
         let is_awaited =
             has_turn_soon(node) && queue.next().is_some_and(|(next, _)| next.id == radio);
         self.was_scheduled |= is_scheduled;
-        // A leader of an earlier release cannot tell a new encoding from the old one.
-        if is_scheduled || is_awaited || plan.is_legacy() {
+        if is_scheduled || is_awaited {
             self.held_since = None;
             return false;
         }

@@ -121,7 +121,7 @@ impl Replacing {
                 // A node that joined only for this request has sent no `clear`, so an undo could not bring the old songs back.
                 let plan = engine.node().plan();
                 let can_undo = old.is_empty() || Command::Clear.is_done(self.number, plan.queue());
-                if can_undo && !plan.is_legacy() {
+                if can_undo {
                     old.push(self.replacement.mark());
                 }
                 for song in &old {
@@ -136,7 +136,7 @@ impl Replacing {
             }
             // Removals are proposed in the order of their ids.
             let last = old.into_iter().max();
-            self.stage = Stage::Removing(last.filter(|_| !engine.node().plan().is_legacy()));
+            self.stage = Stage::Removing(last);
         }
         let queue = engine.node().plan().queue();
         !matches!(self.stage, Stage::Removing(Some(last)) if !queue.has_dropped(last))

@@ -320,7 +320,7 @@ impl MusicSource {
         } else {
             Turn::Once
         };
-        let songs = additions(&ids, origins, first_place(when, node), turn, node);
+        let songs = additions(&ids, origins, first_place(when), turn);
         let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
         accepted.marks = marks_of(enqueue, seeds.ids, songs.len());
         if when == When::Replace {

@@ -80,9 +80,7 @@ impl Reverting {
             for change in changes {
                 engine.handle_command(self.command_number(), change, now);
             }
-            if !engine.node().plan().is_legacy() {
-                engine.remove_songs([self.replacement.undo_mark()]);
-            }
+            engine.remove_songs([self.replacement.undo_mark()]);
         }
         let queue = engine.node().plan().queue();
         if self.awaited.is_none_or(|song| queue.get(song).is_none()) {

@@ -227,10 +227,8 @@ impl Review {
     fn mark(&mut self, entry: &Entry, catalog: &Catalog, member: &mut Member) -> bool {
         let is_looked_up = entry.source.is_some() && member.given_item(entry.id).is_none();
         let engine = &mut member.engine;
-        // A leader of an earlier release drops a missing song, so with such a leader the song stays unmarked until its turn.
         let is_wrong = is_looked_up
             && entry.packets.is_none()
-            && !engine.node().plan().is_legacy()
             && entry.is_missing == is_available(catalog, entry);
         if is_wrong {
             engine.set_song_missing(entry.id, !entry.is_missing);

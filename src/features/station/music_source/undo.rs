@@ -62,20 +62,15 @@ pub(super) fn restore(entry: &Entry, turn: Turn, place: Place, member: &mut Memb
 
 fn supply_of(entry: &Entry, catalog: &Catalog, member: &Member) -> Option<Supply> {
     let node = member.engine.node();
-    // A leader of an earlier release accepts only a node's own songs, and identifies their packets by the song's id.
-    let is_legacy = node.plan().is_legacy();
-    let takes_any = !is_legacy
-        && node.followed_term().is_some()
-        && !matches!(node.state(), Some(State::Over(_)));
-    let has_owner = entry.owner == node.config().node
-        || takes_any && entry.owner.is_current() && node.is_present(entry.owner);
+    let takes_any = node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)));
+    let has_owner = entry.owner == node.config().node || takes_any && node.is_present(entry.owner);
     // A sender that has no song left is about to leave, and counts as present for a while after it has.
     let stays = |owner: NodeId| {
         owner == node.config().node || node.plan().owners(node.play_position()).contains(&owner)
     };
     if has_owner && entry.list.is_some() && entry.source.is_some() && stays(entry.owner) {
         Some(Supply::Owner)
-    } else if !is_legacy && member.holds_all_of(entry) {
+    } else if member.holds_all_of(entry) {
         Some(Supply::Packets)
     } else if is_available(catalog, entry) {
         Some(Supply::Library)

@@ -1,6 +1,6 @@
 //! The rules for guests: when they may add a song, and which wishes they may withdraw.
 //!
-//! The node that takes a request applies them to its own copy of the queue, so they hold under a leader of any release.
+//! The node that takes a request applies them to its own copy of the queue.
 
 use std::time::Duration;
 

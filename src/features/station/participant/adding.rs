@@ -161,8 +161,8 @@ impl Participant {
         }))
     }
 
-    /// Whether any node may be listening. Bridges, relays and rooms of release 0.1.0 report no volume, so the only node that is known
-    /// not to listen is a leader of the current release without a volume.
+    /// Whether any node may be listening. Bridges and relays report no volume, so the only node that is known
+    /// not to listen is a leader without a volume.
     fn may_be_heard(&self) -> bool {
         let node = self.member.engine.node();
         let Some(term) = node.followed_term() else {
@@ -170,8 +170,6 @@ impl Participant {
         };
         let mut peers = node.roster().peers();
         node.volume().is_some()
-            || peers.any(|(id, peer)| {
-                peer.volume.is_some() || id != term.leader || node.plan().is_legacy()
-            })
+            || peers.any(|(id, peer)| peer.volume.is_some() || id != term.leader)
     }
 }

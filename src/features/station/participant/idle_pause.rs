@@ -61,16 +61,15 @@ impl Participant {
 
     /// Whether the station has a listener that the site may not know of, such as a client of its stream.
     pub(crate) fn hears_listeners(&self, now: Instant) -> bool {
-        // Relays and bridges have no speaker, but report what they receive. Release 0.1.0 reports no volume.
+        // Relays and bridges have no speaker, but report what they receive.
         let mut peers = self.member.engine.node().roster().peers();
-        peers.any(|(id, peer)| {
+        peers.any(|(_, peer)| {
             !peer.fell_silent
                 && (peer.volume.is_some()
                     || peer
                         .report
                         .as_ref()
-                        .is_some_and(|(report, _)| report.listens)
-                    || !id.is_current())
+                        .is_some_and(|(report, _)| report.listens))
         }) || self
             .idle_pause
             .streamed_at

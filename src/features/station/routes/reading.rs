@@ -28,7 +28,6 @@ use crate::features::station::songs::Selection;
 use crate::reporting::monitor::metrics;
 use crate::reporting::monitor::status::STATUS;
 use crate::reporting::monitor::status::StatusQuery;
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_wire::PlanDigest;
 
@@ -51,14 +50,8 @@ pub(super) fn routes() -> Router {
         .route("/metrics", get(metrics))
         .route(&STOP.path, post(stop))
         .route(&DISMISS.path, post(dismiss))
-        .route(
-            "/programme",
-            get(programme).post(|client, body| propose(client, ProposalFormat::Legacy, body)),
-        )
-        .route(
-            "/queue",
-            post(|client, body| propose(client, ProposalFormat::Current, body)),
-        )
+        .route("/programme", get(programme))
+        .route("/queue", post(propose))
         .route("/plan/{digest}", get(plan))
         .route(&QUEUE.path, get(queue))
         .route(&ROOMS.path, get(rooms))
@@ -187,19 +180,19 @@ async fn plan(
             "a plan digest has six hexadecimal digits",
         ));
     };
-    let request = PlanRequest::parse(PlanDigest(digest), query.queue.as_deref());
+    let request = PlanRequest::parse(PlanDigest(digest), &query.queue.unwrap_or_default());
     let request = request.ok_or_else(|| {
         RequestError::Invalid("queue must be 0, AUTHOR.NUMBER or AUTHOR.NUMBER.FIRST".into())
     })?;
     Ok(content(BLOCKS, client.call(GetPlan(request)).await?))
 }
 
-/// `POST /queue` and `POST /programme`.
-async fn propose(client: RouteClient, format: ProposalFormat, body: Body) -> HttpResult {
+/// `POST /queue` .
+async fn propose(client: RouteClient, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match body::read(body, limits.body_bytes, limits.idle).await {
         Ok(bytes) => {
-            client.call(Propose { format, bytes }).await?;
+            client.call(Propose { bytes }).await?;
             return Ok(json(&Accepted { accepted: true }));
         }
         Err(Unread::TooLong) => {

@@ -163,7 +163,6 @@ impl Host {
         };
         let mut transport = Transport::new(system, &network_config, &target, name, now).unwrap();
         transport.system.move_to(transport.group);
-        transport.node.0 ^= u64::from(flags.seems_legacy) << 24;
         let mut services = Services::new(transport, config, role, sources, parts).unwrap();
         services.begin();
         let mut host = Host {

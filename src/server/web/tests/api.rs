@@ -11,8 +11,7 @@ fn each_path_makes_its_request() {
     });
     let track = TrackId(std::array::from_fn(|n| n as u8));
     let plan = |queue| GetPlan(PlanRequest::parse(PlanDigest(0xabcd), queue).unwrap());
-    let propose = |format| Propose {
-        format,
+    let propose = Propose {
         bytes: b"new".to_vec(),
     };
     let check = |path: &str, body: Option<&[u8]>, expected: &dyn std::fmt::Debug| {
@@ -26,10 +25,8 @@ fn each_path_makes_its_request() {
     check("/status", None, &GetStatus { limit: None });
     check("/status?limit=5", None, &GetStatus { limit: Some(5) });
     check("/programme", None, &GetProgramme);
-    check("/plan/00abcd", None, &plan(None));
-    check("/plan/00abcd?queue=7.9", None, &plan(Some("7.9")));
-    check("/queue", Some(b"new"), &propose(ProposalFormat::Current));
-    check("/programme", Some(b"new"), &propose(ProposalFormat::Legacy));
+    check("/plan/00abcd?queue=7.9", None, &plan("7.9"));
+    check("/queue", Some(b"new"), &propose);
     check(
         &format!("/tracks/{track}?from=7&once&bytes=2300"),
         None,

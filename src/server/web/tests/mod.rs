@@ -27,7 +27,6 @@ use crate::network::http_client::{self, FetchError, Home, Job, fetch};
 use crate::reporting::monitor::status::Role;
 use crate::server::tests::MockCall;
 use crate::sources::upload::uploads::{Place, Progress};
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_sys::clock::Clock;

@@ -1,7 +1,6 @@
 //! The engine's entry points for HTTP requests from clients and other nodes. Each one forwards to the station's node.
 
 use crate::engine::Engine;
-use crate::station::node::ProposalFormat;
 use crate::station::plan_error::PlanError;
 use crate::station::queue::ProposalError;
 use crate::station::replication::{PlanRequest, Transfer};
@@ -43,13 +42,8 @@ impl Engine {
     }
 
     /// Accepts operations that another node proposes.
-    pub fn handle_proposal(
-        &mut self,
-        format: ProposalFormat,
-        bytes: &[u8],
-        now: Instant,
-    ) -> Result<(), ProposalError> {
-        self.node.handle_proposal(format, bytes, now)
+    pub fn handle_proposal(&mut self, bytes: &[u8], now: Instant) -> Result<(), ProposalError> {
+        self.node.handle_proposal(bytes, now)
     }
 
     /// The response to another node's request for a plan; `None` if this node holds a different plan.

@@ -1,4 +1,4 @@
-//! Timers of the fallback under a leader that takes no subscription: a legacy node, a bridge, or one that is full.
+//! Timers of the fallback under a leader that takes no subscription: a bridge, or one that is full.
 //!
 //! The node asks that leader for heartbeats, and fetches the frames that it is about to play through the node API.
 

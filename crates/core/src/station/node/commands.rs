@@ -8,7 +8,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Event, Node, NodeContext};
-use crate::station::legacy;
 use crate::station::planner::heard_song;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
@@ -155,18 +154,15 @@ impl Node {
         for pending in &mut self.ctx.outbox.0 {
             let number = pending.number;
             let (to, message) = match pending.request {
-                Request::Queue(change) => {
-                    let change = legacy::with_leaders_ids(change, &self.ctx.session.plan);
-                    (
-                        leader,
-                        Message::Command(Command {
-                            station,
-                            node,
-                            number,
-                            change,
-                        }),
-                    )
-                }
+                Request::Queue(change) => (
+                    leader,
+                    Message::Command(Command {
+                        station,
+                        node,
+                        number,
+                        change,
+                    }),
+                ),
                 Request::Room(room, change) => {
                     let to = self.ctx.session.roster.get(room).map(|peer| peer.addr);
                     (

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use crate::station::legacy::ProposalFormat;
 use crate::station::queue::EntryId;
 use crate::station::replication::PlanRequest;
 use lanradio_wire::command::Outcome;
@@ -118,8 +117,6 @@ pub enum NodeOutput {
     Propose {
         /// Its address.
         to: SocketAddr,
-        /// The format, which determines the path.
-        format: ProposalFormat,
         /// The body.
         bytes: Vec<u8>,
     },

@@ -100,7 +100,6 @@ use std::time::Duration;
 use super::delivery::Delivery;
 use super::election::{BOOT, BackOff, HOLD, LIVE_GRACE, ROUND, SETTLING, VETO, Voter};
 use super::flaws::{self, Flaws};
-pub use super::legacy::ProposalFormat;
 use super::plan::OnAir;
 pub use super::planner::HORIZON_FRAMES;
 use super::planner::{PLANNED_FRAMES, TimetableRequests};

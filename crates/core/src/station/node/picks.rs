@@ -3,7 +3,6 @@
 use super::Node;
 use super::roles::Role;
 use super::waiting::WhenOffAir;
-use crate::station::legacy;
 use crate::station::queue::{Entry, EntryId, Place, Presence, SharedEntry};
 use crate::station::undo::History;
 use lanradio_wire::NodeId;
@@ -25,7 +24,6 @@ impl Node {
             is_known && self.peers().has_dropped_out(*owner)
         };
         let can_adopt = plan.has_whole_queue()
-            && !legacy::bars_other_owners(plan)
             && matches!(self.role, Role::Leading(_) | Role::Following(_))
             && !self.ctx.departure.is_requested
             && !self.is_leaving();
@@ -54,14 +52,6 @@ impl Node {
     /// Leaves this node's picks to other nodes; see [`Supplier::leave_picks`](crate::station::supplier::Supplier::leave_picks).
     pub(crate) fn leave_picks(&mut self) {
         self.ctx.supplier.leave_picks();
-    }
-
-    /// Whether the leader has yet to move added songs from the end of the queue to their places.
-    pub fn is_placing(&self) -> bool {
-        self.ctx
-            .supplier
-            .legacy
-            .is_placing(&self.ctx.session.plan, self.is_asking())
     }
 
     /// The song that this node is about to add right after `song`.

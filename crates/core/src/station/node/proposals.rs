@@ -1,9 +1,9 @@
 //! The reception of other nodes' proposals for the queue.
 
+use super::Node;
 use super::roles::Role;
-use super::{Node, ProposalFormat};
 use crate::station::planner::TimetableRequests;
-use crate::station::queue::{MAX_ENTRIES, Op, ProposalError};
+use crate::station::queue::{MAX_ENTRIES, Op, Proposal, ProposalError};
 use lanradio_wire::time::Instant;
 
 impl Node {
@@ -11,14 +11,9 @@ impl Node {
     ///
     /// # Errors
     /// Returns the reason why the proposal is refused.
-    pub fn handle_proposal(
-        &mut self,
-        format: ProposalFormat,
-        bytes: &[u8],
-        now: Instant,
-    ) -> Result<(), ProposalError> {
+    pub fn handle_proposal(&mut self, bytes: &[u8], now: Instant) -> Result<(), ProposalError> {
         self.ctx.now = self.ctx.now.max(now);
-        let result = self.accept_proposal(format, bytes);
+        let result = self.accept_proposal(bytes);
         match result {
             Err(ProposalError::Malformed(_)) => self.count_rejected("submission_malformed"),
             Err(ProposalError::Full | ProposalError::Busy) => {
@@ -41,14 +36,10 @@ impl Node {
         self.ctx.timetable = requests;
     }
 
-    fn accept_proposal(
-        &mut self,
-        format: ProposalFormat,
-        bytes: &[u8],
-    ) -> Result<(), ProposalError> {
+    fn accept_proposal(&mut self, bytes: &[u8]) -> Result<(), ProposalError> {
         let queue = self.ctx.session.plan.queue();
         let peers = self.peers();
-        let proposal = format.decode(bytes, queue, |node| peers.is_present(node))?;
+        let proposal = Proposal::from_bytes(bytes)?;
         if proposal.node == self.ctx.config.node {
             return Err(ProposalError::Malformed(bytes.len()));
         }

@@ -4,7 +4,7 @@ use crate::station::budget::Budget;
 
 /// The most answers to hellos in any one second. It bounds what other hosts can make this node send.
 pub const MAX_ANSWERS_PER_SECOND: usize = 20;
-/// The corresponding limit for known nodes. Legacy nodes without multicast poll, up to 200 times a second in total.
+/// The corresponding limit for known nodes. Nodes that have neither multicast nor a subscription poll, up to 200 times a second in total.
 pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
 /// The most responses to candidates in any one second. Up to eight candidates each ask three times on two paths, at most every 60 ms.
 pub const MAX_REPLIES_PER_SECOND: usize = 800;

@@ -14,7 +14,7 @@ use crate::station::queue::SharedEntry;
 use crate::station::replication;
 use crate::station::replication::{
     Copier, FramesRequest, Holdings, Peers, PlanRequest, PlanSync, Response, SafeSong, Transfer,
-    Want, Wanted,
+    Wanted,
 };
 use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::asset::Asset;
@@ -45,13 +45,7 @@ impl Node {
     pub fn plan_bytes(&mut self, request: PlanRequest, now: Instant) -> Option<Vec<u8>> {
         self.ctx.now = self.ctx.now.max(now);
         let session = &mut self.ctx.session;
-        let bytes = session.server.respond(&session.plan, request, self.ctx.now);
-        if request.want == Want::Legacy && bytes.is_some() && matches!(self.role, Role::Leading(_))
-        {
-            session.plan.widen();
-            self.ctx.publish();
-        }
-        bytes
+        session.server.respond(&session.plan, request, self.ctx.now)
     }
 
     /// Handles the response to this node's request for the plan `digest`.
@@ -65,8 +59,7 @@ impl Node {
         now: Instant,
     ) -> Result<(), PlanError> {
         self.ctx.now = self.ctx.now.max(now);
-        let result =
-            Response::from_bytes(bytes, digest).and_then(|response| self.take_plan(response));
+        let result = Response::from_bytes(bytes, digest).map(|response| self.take_plan(response));
         result.inspect_err(|error| self.count_rejected(error.reason()))
     }
 
@@ -169,21 +162,19 @@ impl Node {
         [plan, packets].into_iter().flatten().min()
     }
 
-    fn take_plan(&mut self, response: Response) -> Result<(), PlanError> {
+    fn take_plan(&mut self, response: Response) {
         let position = self.play_position();
         let Role::Following(follower) = &mut self.role else {
-            return Ok(());
+            return;
         };
         let session = &mut self.ctx.session;
         if response
             .name()
             .is_none_or(|(_, digest)| Some(digest) == follower.named_plan())
         {
-            session.sync.handle_response(
-                &mut session.plan,
-                response,
-                (self.ctx.config.node, follower.term, position),
-            )?;
+            session
+                .sync
+                .handle_response(&mut session.plan, response, follower.term, position);
             if follower.named_plan() == Some(session.plan.digest()) {
                 follower.base = follower.newest;
             }
@@ -195,7 +186,6 @@ impl Node {
         } else if follower.election.has_begun() {
             session.sync.set_candidate(Some(response));
         }
-        Ok(())
     }
 
     /// Requests as much of the leader's plan as this follower needs. One that copies nothing needs the queue only to show it or add to it,

@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::founder::Hold;
 use super::roles::Role;
 use super::{Node, NodeContext};
-use crate::station::legacy;
 use crate::station::plan::Origin;
 use crate::station::queue::{Entry, EntryId, Place, Presence, Queue, SharedEntry};
 use crate::station::stopped::StoppedStations;
@@ -126,11 +125,8 @@ impl Node {
         additions: Vec<(SharedEntry, Place)>,
         removals: Vec<EntryId>,
     ) {
-        let plan = &self.ctx.session.plan;
-        if !legacy::bars_other_owners(plan) {
-            self.ctx.supplier.rescue_stored(additions, removals, plan);
-            self.ctx.timers.is_due = true;
-        }
+        self.ctx.supplier.rescue_stored(additions, removals);
+        self.ctx.timers.is_due = true;
     }
 
     /// A song of the queue, or one that this node is about to add.
@@ -145,7 +141,6 @@ impl Node {
         let is_known = plan.queue().presence(supplier) == Presence::Gone
             || !self.ctx.session.roster.is_incomplete(self.ctx.now);
         is_known
-            && !legacy::bars_other_owners(plan)
             && !self.peers().is_present(supplier)
             && !self.ctx.supplier.has_packets_of(entry.id)
     }

@@ -7,7 +7,6 @@ use super::roles::Role;
 use super::waiting::WhenOffAir;
 use super::{Event, Frames, Node, NodeContext, NodeOutput, SupplyContext};
 use crate::station::flaws::Flaw;
-use crate::station::legacy;
 use crate::station::plan::Plan;
 use crate::station::queue::EntryId;
 use crate::station::replication::Peers;
@@ -94,8 +93,7 @@ impl Node {
 
     /// The frame at which to begin an encoding of this song now. It is 0 unless the station needs a frame far into the song.
     pub fn first_frame_to_encode(&self, song: EntryId, frames: &dyn Frames) -> u64 {
-        let entry = self.song(song).filter(|_| self.may_skip_frames());
-        entry.map_or(0, |entry| {
+        self.song(song).map_or(0, |entry| {
             first_frame_to_encode(self.supply_view(frames), entry)
         })
     }
@@ -103,7 +101,7 @@ impl Node {
     /// The songs whose encodings cannot deliver the frame that is needed next; see [`Supplier::unsuitable`].
     pub fn unsuitable_encodings(&self, frames: &dyn Frames) -> Vec<(EntryId, TrackId)> {
         let view = self.supply_view(frames);
-        self.ctx.supplier.unsuitable(view, self.may_skip_frames())
+        self.ctx.supplier.unsuitable(view)
     }
 
     /// Starts an encoding of one of this node's songs, and returns the id under which to store its packets.
@@ -214,21 +212,10 @@ impl Node {
             .ctx
             .with_supplier(self.supply_context(), Supplier::poll_proposal)
         {
-            let (format, bytes) = legacy::encode_proposal(&proposal, &self.ctx.session.plan);
+            let bytes = proposal.to_bytes();
             self.ctx
                 .outputs
-                .push_back(NodeOutput::Propose { to, format, bytes });
-        }
-        let current = self.current_song().and_then(|(current, _)| current.song());
-        if !self.is_asking()
-            && let Some(change) = self
-                .ctx
-                .supplier
-                .legacy
-                .poll_move(self.ctx.session.plan.queue(), current)
-        {
-            let number = self.ctx.random.bits();
-            self.handle_command(number, change, self.ctx.now);
+                .push_back(NodeOutput::Propose { to, bytes });
         }
         [self.warn_if_stuck(true), self.ctx.supplier.poll_timeout()]
             .into_iter()
@@ -243,11 +230,6 @@ impl Node {
             self.ctx
                 .with_supplier(self.supply_context(), Supplier::decide);
         }
-    }
-
-    fn may_skip_frames(&self) -> bool {
-        let session = &self.ctx.session;
-        session.roster.knows_partial_encodings() && !session.plan.is_legacy()
     }
 
     fn supply_view<'a>(&'a self, frames: &'a dyn Frames) -> (&'a Plan, FrameIndex, &'a dyn Frames) {
@@ -335,9 +317,6 @@ impl NodeContext {
             self.emit(match notice {
                 Notice::Renamed(from, to) => Event::Renamed { from, to },
                 Notice::Resumed => Event::Found,
-                Notice::NotReplaced => {
-                    Event::Warning(legacy::not_replaced_warning(self.leader_name(context)))
-                }
             });
         }
         result

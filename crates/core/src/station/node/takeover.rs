@@ -55,11 +55,9 @@ pub(super) fn succeed(
 
     let planner = Planner::new(ctx.random.bits());
     let session = &mut ctx.session;
-    session.sync.take_over(
-        &mut session.plan,
-        planner.author(),
-        (term.leader, follower.term, takeover.first),
-    );
+    session
+        .sync
+        .take_over(&mut session.plan, planner.author(), takeover.first);
     ctx.rescue_edits();
     let clock = inherit_clock(follower, ctx, takeover.first);
     let first = first_frame(follower, ctx, clock, takeover.first);

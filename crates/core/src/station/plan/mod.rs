@@ -1,8 +1,9 @@
 //! The plan: a station's timeline and queue, and the name under which the leader publishes them.
 //!
 //! A plan is named by a digest, never by its version alone, because two leaders of different terms can both make a "version 4"
-//! (trace 1). The digest covers the timeline and a [`Window`] of the queue, so adding songs far ahead leaves it unchanged.
+//! (trace 1). The digest covers the timeline and its songs, so adding songs far ahead leaves it unchanged.
 
+mod digest;
 mod joints;
 mod position;
 #[cfg(test)]
@@ -10,34 +11,36 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
-use super::legacy::{Imported, Naming, Window};
 use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry};
 use super::timeline::{Span, Timeline};
 use super::undo::Edits;
+use digest::Content;
 pub use joints::{append_ending, append_song, is_last_of_sound};
 use lanradio_wire::asset::Asset;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest};
 pub use position::{OnAir, Song};
 
 /// The name of a published plan.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Name {
     /// Orders the plans of one term.
+    #[n(0)]
     pub version: u64,
-    /// The digest of the timeline and of the window.
+    /// Identifies the plan.
+    #[n(1)]
     pub digest: PlanDigest,
-    /// How much of the queue the digest covers.
-    pub window: Window,
 }
 
 /// A seek that waits for the encoder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Seek {
     /// The song that is playing.
+    #[n(0)]
     pub song: EntryId,
     /// The frame to jump to.
+    #[n(1)]
     pub frame: u64,
 }
 
@@ -51,8 +54,6 @@ pub enum Origin {
     Complete,
     /// The queue has only the entries around the cursor, while the rest is being loaded.
     Partial,
-    /// The queue was imported from a legacy leader.
-    Legacy(Imported),
 }
 
 /// The leader's state, or a follower's copy of it.
@@ -60,12 +61,13 @@ pub enum Origin {
 pub struct Plan {
     /// What plays when.
     pub timeline: Timeline,
-    /// The pending seek. The digest does not cover it, because legacy nodes do not know it.
+    /// The pending seek. The digest does not cover it, because it changes no frame.
     pub seek: Option<Seek>,
     queue: Queue,
     name: Name,
     origin: Origin,
-    naming: Naming,
+    /// What the name stands for, if this node leads and has checked that.
+    published: Option<Content>,
     edits: Edits,
     /// No song has been added since the latest `clear`.
     is_cleared: bool,
@@ -100,7 +102,7 @@ impl Plan {
         self.name.version
     }
 
-    /// A counter that rises with every change of the name or the queue. Heartbeats carry it, so followers notice edits beyond the window.
+    /// A counter that rises with every change of the name or the queue. Heartbeats carry it, so followers notice edits that keep the name.
     pub fn edition(&self) -> u64 {
         self.name.version.saturating_add(self.queue.stamp().number)
     }
@@ -112,14 +114,11 @@ impl Plan {
 
     /// Whether the queue has everything that the leader's had.
     pub fn has_whole_queue(&self) -> bool {
-        !matches!(self.origin, Origin::Empty | Origin::Partial)
+        self.origin == Origin::Complete
     }
 
     /// How many more entries the leader accepts.
     pub fn room(&self) -> usize {
-        if let Origin::Legacy(imported) = &self.origin {
-            return imported.room(&self.queue);
-        }
         MAX_ENTRIES.saturating_sub(self.queue.len())
     }
 
@@ -151,7 +150,7 @@ impl Plan {
     pub fn install_timeline(&mut self, name: Name, timeline: Timeline) {
         self.name = name;
         self.timeline = timeline;
-        self.naming = Naming::default();
+        self.published = None;
     }
 
     /// Replaces the queue, and returns the old one.
@@ -167,28 +166,27 @@ impl Plan {
     pub fn take_over(&mut self, author: u64) {
         self.queue.claim(author);
         self.origin = Origin::Complete;
-        let Name {
-            version,
-            digest,
-            window,
-        } = self.name;
-        self.naming = Naming::inherit(&self.timeline, &self.queue, window, version, digest);
+        self.published = self
+            .matches_name()
+            .then(|| Content::of(&self.timeline, &self.queue));
     }
 
-    /// Widens the window to as much of the queue as fits, from the next publication on. Call this when a legacy node asks for the plan.
-    pub fn widen(&mut self) {
-        self.name.window = Window::Wide;
+    /// Whether this copy of the timeline and the queue has the digest that the leader has named.
+    pub fn matches_name(&self) -> bool {
+        Content::of(&self.timeline, &self.queue).digest(self.name.version) == self.name.digest
     }
 
     /// Gives the leader's plan a new name if it has changed. This must precede every packet and heartbeat.
     pub fn publish(&mut self) {
-        let version = self.name.version + 1;
-        if let Some(digest) =
-            self.naming
-                .rename(&self.timeline, &self.queue, self.name.window, version)
-        {
-            self.name.version = version;
-            self.name.digest = digest;
+        let is_current = |content: Content| content.is_current(&self.timeline, &self.queue);
+        if self.published.is_some_and(is_current) {
+            return;
+        }
+        let content = Content::of(&self.timeline, &self.queue);
+        let before = self.published.replace(content);
+        if !before.is_some_and(|before| before.is_same(&content)) {
+            self.name.version += 1;
+            self.name.digest = content.digest(self.name.version);
         }
     }
 
@@ -241,9 +239,6 @@ impl Plan {
 
     /// The entries with packets, in the order in which nodes report how far they hold them.
     pub fn holdings_order(&self) -> Vec<&SharedEntry> {
-        if let Origin::Legacy(imported) = &self.origin {
-            return imported.holdings_order(&self.queue);
-        }
         let mut entries: Vec<_> = self.queue.encoded().collect();
         // No node can hold all of a growing song, so watermarks stop there. Move it to the end if it would hide a finished song of the same
         // owner, such as an upload.

@@ -3,8 +3,7 @@
 use std::num::NonZeroU16;
 
 use super::*;
-use crate::station::legacy::LegacyPlan;
-use crate::station::queue::{Entry, Finished, Label, Packets, Place, Turn};
+use crate::station::queue::{Entry, Finished, Label, Packets, Place, RequestId, Turn};
 use lanradio_wire::apart::{BEGINNING_FRAMES, LAP_FRAMES};
 use lanradio_wire::asset::Joint;
 use lanradio_wire::command::Repeat;
@@ -205,19 +204,7 @@ fn a_loop_leads_from_its_last_song_into_its_first() {
 }
 
 #[test]
-fn joints_survive_the_legacy_format() {
-    let mut plan = scheduled(&[2, 1, 3], Turn::Looped, &ALL, 3);
-    plan.apply(AUTHOR, Op::Cue(id(1), 0));
-    schedule_next(&mut plan, &ALL);
-    plan.publish();
-    let legacy = LegacyPlan::from_bytes(&plan.legacy_bytes().unwrap(), plan.digest()).unwrap();
-    let (timeline, _) = legacy.import(&Queue::default(), NodeId(2)).unwrap();
-    assert_eq!(timeline.spans().iter().filter_map(Span::joint).count(), 3);
-    assert_eq!(timeline.spans(), plan.timeline.spans());
-}
-
-#[test]
-fn every_change_within_the_window_gives_the_plan_a_new_name() {
+fn every_change_of_playback_gives_the_plan_a_new_name() {
     let mut plan = scheduled(&[4, 5], Turn::Once, &ALL, 1);
     let changes: [fn(&mut Plan); 7] = [
         |_| {},
@@ -226,7 +213,7 @@ fn every_change_within_the_window_gives_the_plan_a_new_name() {
         |plan| plan.timeline.set_run_end(Some(FrameIndex(4))),
         |plan| plan.apply(AUTHOR, Op::Repeat(Repeat::All)),
         |plan| plan.apply(AUTHOR, Op::Pause(true)),
-        Plan::widen,
+        |plan| plan.apply(AUTHOR, Op::Receipt(RequestId::Command(1), Ok(()))),
     ];
     let mut digests = BTreeSet::new();
     for (change, version) in changes.into_iter().zip(1..) {
@@ -234,7 +221,7 @@ fn every_change_within_the_window_gives_the_plan_a_new_name() {
         plan.publish();
         assert_eq!(plan.version(), version);
         assert!(digests.insert(plan.digest().0) && plan.digest().0 >> 24 == 0);
-        assert!(LegacyPlan::from_bytes(&plan.legacy_bytes().unwrap(), plan.digest()).is_ok());
+        assert!(plan.matches_name());
     }
     let name = plan.name();
     plan.timeline.set_run_end(Some(FrameIndex(4)));
@@ -244,7 +231,7 @@ fn every_change_within_the_window_gives_the_plan_a_new_name() {
 }
 
 #[test]
-fn an_edit_beyond_the_window_raises_the_edition_and_keeps_the_name() {
+fn an_addition_far_ahead_raises_the_edition_and_keeps_the_name() {
     let mut plan = scheduled(&Vec::from_iter(4..40), Turn::Once, &ALL, 1);
     plan.publish();
     let (name, edition) = (plan.name(), plan.edition());
@@ -260,14 +247,14 @@ fn a_new_leader_keeps_the_name_only_if_its_queue_reproduces_it() {
         let mut new = Plan::default();
         new.install_queue(old.queue().clone(), Origin::Complete);
         if is_behind {
-            old.apply(AUTHOR, Op::Remove(id(6)));
+            old.apply(AUTHOR, Op::Remove(id(5)));
         }
         old.publish();
         new.install_timeline(old.name(), old.timeline.clone());
-        assert_eq!(new.legacy_bytes().is_none(), is_behind);
+        assert_eq!(!new.matches_name(), is_behind);
         new.take_over(AUTHOR + 1);
         new.publish();
         assert_eq!(new.name() != old.name(), is_behind);
-        assert!(new.legacy_bytes().is_some());
+        assert!(new.matches_name());
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! [`Op::Shuffle`] makes the current song the first of the list, so a lap is shuffled as its first song begins. Every other song then
 //! follows exactly once. That alone would open each lap with the same song, so as the last song begins, another one moves to the front.
-//! Both steps use only operations that every release with a queue knows, and a new leader needs no state to continue.
+//! A new leader needs no state to continue.
 
 use super::Planning;
 use super::commands::heard_song;

@@ -2,8 +2,6 @@
 //!
 //! A room reopens its device when the plan of an idle station changes. A slow loudspeaker leaves too little of the buffer for that, so
 //! the leader stays idle for a moment longer.
-//!
-//! The song is not scheduled meanwhile. If the leader died, a lone survivor of 0.1.3 would wait for its run for ever.
 
 use std::time::Duration;
 

@@ -47,7 +47,7 @@ impl Planning<'_> {
         let Some(expected) = entry.expected_frames() else {
             return self.jump(&entry, frame.min(encoded)); // a pipe cannot be read ahead
         };
-        let is_skipped_to = self.can_restart(&entry) && self.peers.roster.knows_partial_encodings();
+        let is_skipped_to = self.can_restart(&entry);
         // The timeline may be playing an earlier encoding of the song.
         let is_flowing = self.plan.ready_end(self.air.next, 1, self.frames) > self.air.next;
         let is_silent =
@@ -76,10 +76,7 @@ impl Planning<'_> {
 
     /// Whether a song's owner would encode it again, if its packets lack the frame that is needed.
     pub(super) fn can_restart(&self, entry: &Entry) -> bool {
-        entry.is_seekable()
-            && !entry.is_missing
-            && entry.owner.knows_partial_encodings()
-            && !self.peers.has_dropped_out(entry.owner)
+        entry.is_seekable() && !entry.is_missing && !self.peers.has_dropped_out(entry.owner)
     }
 
     /// Whether less than a second of the song from `frame` on is here, and the rest of that second is being encoded or copied.

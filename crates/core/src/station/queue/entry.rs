@@ -6,6 +6,7 @@
 //! | [`EntryId`] | a place in the queue | until the entry is removed |
 //! | an encoding id (`TrackId`) | one set of packets | until the packets are discarded |
 
+use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 use std::fmt;
 use std::num::NonZeroU16;
 use std::ops::Deref;
@@ -23,8 +24,11 @@ use lanradio_wire::{NodeId, TrackId, clip};
 pub const MAX_FRAMES: u64 = 1 << 32;
 
 /// Names a place in the queue. It is the API's `id`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct EntryId(pub [u8; 16]);
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
+pub struct EntryId(#[cbor(with = "minicbor::bytes")] pub [u8; 16]);
 
 impl EntryId {
     /// Bytes 8 to 11 of a wish's id, which are followed by the guest's tag. The mark is part of the id because nothing else is preserved by
@@ -94,7 +98,7 @@ impl fmt::Display for EntryId {
     }
 }
 
-/// Commands and legacy nodes have only one type of id.
+/// Commands have only one type of id.
 impl From<EntryId> for TrackId {
     fn from(id: EntryId) -> TrackId {
         TrackId(id.0)
@@ -104,7 +108,10 @@ impl From<EntryId> for TrackId {
 /// Names a file. The low 40 bits are a hash of its computer and path, and the others a hash of its size and modification time.
 ///
 /// The encoder settings are mixed into the second hash, because residents reuse stored packets for as long as the id is the same.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct SourceId(pub u64);
 
 impl SourceId {
@@ -134,32 +141,46 @@ impl SourceId {
 }
 
 /// Names the songs of one `send` or `add` command. A restarted sender continues the list of its previous run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct ListId(pub u64);
 
 /// How often a song's sender wants it to play.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(index_only)]
 pub enum Turn {
     /// Once, even if the queue is a loop.
+    #[n(0)]
     Once,
     /// On every lap. Adding such a song turns the queue into a loop.
+    #[n(1)]
     Looped,
     /// Whenever the queue has nothing to play.
+    #[n(2)]
     Fallback,
 }
 
 /// What users see of a song.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Label {
     /// The title, or the file's name.
+    #[n(0)]
     pub title: Box<str>,
     /// The artist, which may be empty.
+    #[n(1)]
     pub artist: Box<str>,
     /// The album, which may be empty.
+    #[n(2)]
     pub album: Box<str>,
     /// The artwork.
+    #[n(3)]
     pub artwork: Option<ArtworkRef>,
     /// The length according to the file, in frames; 0 if it is unknown.
+    #[n(4)]
     pub expected_frames: u64,
 }
 
@@ -194,28 +215,36 @@ impl Label {
 }
 
 /// The length and hash of a finished encoding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Finished {
     /// The number of frames.
+    #[n(0)]
     pub frames: u64,
     /// BLAKE3 over all of them.
+    #[cbor(n(1), with = "minicbor::bytes")]
     pub hash: [u8; 32],
 }
 
 /// What an encoder has produced so far.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Packets {
     /// The node that encoded them, or that lends them from its disk.
+    #[n(0)]
     pub encoder: NodeId,
     /// The length and hash; `None` while more frames may come.
+    #[n(1)]
     pub finished: Option<Finished>,
     /// The encoding that this one continues without a gap. If set, there is a [`Joint::Beginning`].
+    #[n(2)]
     pub follows: Option<TrackId>,
     /// There is a [`Joint::Ending`].
+    #[n(3)]
     pub has_ending: bool,
     /// The encoding that a [`Joint::Lap`] leads into, and the joint's length.
+    #[n(4)]
     pub lap: Option<(TrackId, NonZeroU16)>,
     /// The packets are a recording of a radio, so another encoding of the entry would contain different sound.
+    #[n(5)]
     pub is_radio: bool,
 }
 
@@ -234,38 +263,52 @@ impl Packets {
 }
 
 /// The part of an entry that the leader cannot copy from any node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Loss {
     /// The frames from this one on.
-    From(u64),
+    #[n(0)]
+    From(#[n(0)] u64),
     /// Only the joints.
+    #[n(1)]
     Joints,
 }
 
 /// A song in the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Entry {
     /// Its place in the queue.
+    #[n(0)]
     pub id: EntryId,
     /// The node that has the file, and encodes it when its turn is near.
+    #[n(1)]
     pub owner: NodeId,
     /// The list that it belongs to; `None` for a song that was added on its own, such as an upload.
+    #[n(2)]
     pub list: Option<ListId>,
     /// Its file; `None` if a restarted sender should not recognise the song.
+    #[n(3)]
     pub source: Option<SourceId>,
     /// How often it plays.
+    #[n(4)]
     pub turn: Turn,
     /// What users see.
+    #[n(5)]
     pub label: Label,
-    /// The id of its packets. The first encoding has the same bytes as `id`, because legacy nodes know only one id for both.
+    /// The id of its packets. The first encoding has the same bytes as `id`.
+    #[n(6)]
     pub encoding: TrackId,
     /// The state of its encoding; `None` while nothing is encoded.
+    #[n(7)]
     pub packets: Option<Box<Packets>>,
     /// The owner cannot open the file at the moment.
+    #[n(8)]
     pub is_missing: bool,
     /// The part of the current encoding that no node can supply.
+    #[n(9)]
     pub loss: Option<Loss>,
     /// The number of the operation that added it.
+    #[n(10)]
     pub added: u64,
 }
 
@@ -411,6 +454,27 @@ impl Deref for SharedEntry {
 
     fn deref(&self) -> &Entry {
         &self.0
+    }
+}
+
+impl<C> Encode<C> for SharedEntry {
+    fn encode<W: encode::Write>(
+        &self,
+        encoder: &mut Encoder<W>,
+        context: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        Entry::encode(self, encoder, context)
+    }
+}
+
+impl<'b, C> Decode<'b, C> for SharedEntry {
+    fn decode(decoder: &mut Decoder<'b>, context: &mut C) -> Result<SharedEntry, decode::Error> {
+        let entry = Entry::decode(decoder, context)?;
+        if entry.is_valid() {
+            Ok(entry.into())
+        } else {
+            Err(decode::Error::message("entry out of range"))
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::op::Op;
@@ -15,11 +16,13 @@ const MAX_OPS: usize = 2_048;
 const MAX_WEIGHT: usize = 32_768;
 
 /// Identifies the state of a queue by its last operation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Stamp {
     /// A random number that a leader draws for its term. It is 0 for a queue that no leader has numbered.
+    #[n(0)]
     pub author: u64,
     /// The number of operations since the station was founded.
+    #[n(1)]
     pub number: u64,
 }
 

@@ -16,9 +16,7 @@ impl Queue {
         let mut additions = Vec::new();
         let mut place = Place::End;
         let mut played = Vec::new();
-        // A queue that has passed through a legacy leader knows an entry by the id of its encoding.
-        let is_known =
-            |entry: &Entry| other.knows(entry.id) || other.by_encoding(entry.encoding).is_some();
+        let is_known = |entry: &Entry| other.knows(entry.id);
         for entry in self.entries().rev() {
             if is_known(entry) {
                 // Missing entries go before their next known neighbour. One-offs do not (see below), since it may be a whole lap away in

@@ -25,6 +25,7 @@ mod tombstones;
 
 use std::collections::{BTreeSet, VecDeque};
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 pub use entry::{
@@ -66,15 +67,19 @@ pub struct Queue {
 }
 
 /// The next position to be scheduled in a list.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Cursor {
     /// The first entry.
     #[default]
+    #[n(0)]
     Start,
     /// Whatever follows this entry, which was the last to be scheduled.
-    After(EntryId),
+    #[n(1)]
+    After(#[n(0)] EntryId),
     /// This frame of this entry: a user has chosen it, or it was paused or interrupted there.
-    At(EntryId, u64),
+    #[n(2)]
+    At(#[n(0)] EntryId, #[n(1)] u64),
 }
 
 impl Cursor {
@@ -96,40 +101,54 @@ impl Cursor {
 }
 
 /// Everything in a queue other than its entries and tombstones.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct State {
     /// The cursor of the queue proper.
+    #[n(0)]
     pub cursor: Cursor,
     /// The cursor of the fallback.
+    #[n(1)]
     pub fallback_cursor: Cursor,
     /// No music plays until somebody resumes.
+    #[n(2)]
     pub is_paused: bool,
     /// The entry at the cursor repeats.
+    #[n(3)]
     pub repeats_one: bool,
     /// Set while the queue is a loop.
+    #[n(4)]
     pub laps: Option<Laps>,
     /// The one-offs that have had their turn.
+    #[n(5)]
     pub spent: BTreeSet<EntryId>,
     /// The one-off that was added last, so that the next one need not search for its place.
+    #[n(6)]
     pub last_one_off: Option<EntryId>,
     /// The nodes that will add more entries.
+    #[n(7)]
     pub adding: BTreeSet<NodeId>,
     /// The nodes whose lists were cleared before they had added everything. One that is gone stays, because it may be restarted.
+    #[n(8)]
     pub cleared: BTreeSet<NodeId>,
     /// The owners that are gone and have left entries without packets.
+    #[n(9)]
     pub gone: BTreeSet<NodeId>,
     /// The latest commands with their outcomes, oldest first.
+    #[n(10)]
     pub commands: VecDeque<(u64, Outcome)>,
     /// The number of the latest proposal of each node that made one recently, oldest first.
+    #[n(11)]
     pub proposals: VecDeque<(NodeId, u64)>,
 }
 
 /// Defines which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus changes no entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Laps {
     /// The operation that started the loop. [`Turn::Looped`] entries repeat if they were added by it or later.
+    #[n(0)]
     pub since: u64,
     /// Whether entries that were added before `since` repeat too, whatever their turn.
+    #[n(1)]
     pub includes_earlier: bool,
 }
 
@@ -206,7 +225,7 @@ impl Queue {
             .or_else(|| self.fallback.by_encoding(id))
     }
 
-    /// Looks up an id from a command or another node. This may be an encoding id, which legacy nodes use for the entry.
+    /// Looks up an id from a command or a request for frames, which may be that of an entry or of its encoding.
     pub fn resolve(&self, id: TrackId) -> Option<&SharedEntry> {
         self.get(EntryId(id.0)).or_else(|| self.by_encoding(id))
     }

@@ -2,6 +2,7 @@
 //!
 //! An operation names entries rather than positions, and carries everything that it needs, so every node gets the same result from it.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::entry::{EntryId, Loss, SharedEntry};
@@ -9,74 +10,103 @@ use lanradio_wire::NodeId;
 use lanradio_wire::command::{Outcome, Repeat};
 
 /// One change of the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Op {
     /// Adds entries, in order. An id that the queue knows, or remembers as gone, is skipped.
-    Add(Vec<SharedEntry>, Place),
+    #[n(0)]
+    Add(#[n(0)] Vec<SharedEntry>, #[n(1)] Place),
     /// Replaces what an owner knows of an entry: its owner, source, label, encoding and whether the file is missing.
-    Update(SharedEntry),
+    #[n(1)]
+    Update(#[n(0)] SharedEntry),
     /// Removes an entry for good, even if the operation that adds it arrives later.
-    Remove(EntryId),
+    #[n(2)]
+    Remove(#[n(0)] EntryId),
     /// Removes the upcoming entries, except this one. Lists that are still being added end here.
-    Clear(Option<EntryId>),
+    #[n(3)]
+    Clear(#[n(0)] Option<EntryId>),
     /// Removes all entries of an owner, to make way for another list.
-    Evict(NodeId),
+    #[n(4)]
+    Evict(#[n(0)] NodeId),
     /// Puts an entry before another one, or at the end.
-    Move(EntryId, Option<EntryId>),
+    #[n(5)]
+    Move(#[n(0)] EntryId, #[n(1)] Option<EntryId>),
     /// Shuffles the upcoming entries with this seed.
-    Shuffle(u64),
+    #[n(6)]
+    Shuffle(#[n(0)] u64),
     /// Sets what repeats.
-    Repeat(Repeat),
+    #[n(7)]
+    Repeat(#[n(0)] Repeat),
     /// Pauses or resumes.
-    Pause(bool),
+    #[n(8)]
+    Pause(#[n(0)] bool),
     /// Makes an entry the next to be scheduled, from this frame on.
-    Cue(EntryId, u64),
+    #[n(9)]
+    Cue(#[n(0)] EntryId, #[n(1)] u64),
     /// Moves the cursor past an entry that has been scheduled or skipped.
-    Pass(EntryId),
+    #[n(10)]
+    Pass(#[n(0)] EntryId),
     /// Forgets an entry that has been played.
-    Retire(EntryId),
+    #[n(11)]
+    Retire(#[n(0)] EntryId),
     /// Records the part of an entry that no node can supply, or with `None` that all of it is available again.
-    Lose(EntryId, Option<Loss>),
+    #[n(12)]
+    Lose(#[n(0)] EntryId, #[n(1)] Option<Loss>),
     /// Records the state of a node that adds entries.
-    Owner(NodeId, Presence),
+    #[n(13)]
+    Owner(#[n(0)] NodeId, #[n(1)] Presence),
     /// Records that the operations since the last receipt carried out this request, so that a retry changes nothing.
-    Receipt(RequestId, Outcome),
+    #[n(14)]
+    Receipt(#[n(0)] RequestId, #[n(1)] Outcome),
 }
 
 /// Where added entries go.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Place {
     /// At the end. A loop has no end, so there a song that plays once goes after the scheduled songs and any that already wait.
     #[default]
+    #[n(0)]
     End,
     /// After the current song. A wish also goes after the wishes that are waiting.
+    #[n(1)]
     Next,
     /// Before this entry, or at the end if it is gone.
-    Before(EntryId),
+    #[n(2)]
+    Before(#[n(0)] EntryId),
     /// After this entry, or at the end if it is gone.
-    After(EntryId),
+    #[n(3)]
+    After(#[n(0)] EntryId),
     /// Before all others, as a song that has been played. A merge uses it.
+    #[n(4)]
     Played,
 }
 
 /// The state of a node that adds entries.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Presence {
     /// It will add more, so the station must not end.
+    #[n(0)]
     Adding,
     /// It is present, and can encode its entries.
+    #[n(1)]
     Present,
     /// It is gone, so its entries without packets are unavailable.
+    #[n(2)]
     Gone,
 }
 
 /// Names a request that a node repeats until the leader has carried it out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum RequestId {
     /// A user's command, by its random number.
-    Command(u64),
+    #[n(0)]
+    Command(#[n(0)] u64),
     /// A node's proposal, by a number that rises with each one.
-    Proposal(NodeId, u64),
+    #[n(1)]
+    Proposal(#[n(0)] NodeId, #[n(1)] u64),
 }
 
 impl Op {

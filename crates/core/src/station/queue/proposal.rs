@@ -1,28 +1,34 @@
 //! Proposals: the operations that a node asks the leader to apply.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 use thiserror::Error;
 
 use super::op::Op;
-use lanradio_wire::NodeId;
+use lanradio_wire::{NodeId, cbor};
 
 /// The most entries that a node puts into one proposal.
 pub const MAX_PROPOSED: usize = 500;
 
 /// A batch of operations from one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Proposal {
     /// The node that proposes them.
+    #[n(0)]
     pub node: NodeId,
-    /// The sequence number, which keeps a late proposal from undoing a newer one. Legacy nodes do not number theirs.
+    /// The sequence number, which keeps a late proposal from undoing a newer one. The leader may leave it out of its own.
+    #[n(1)]
     pub number: Option<u64>,
     /// The operations, which may only be [`Op::Add`], [`Op::Update`] and [`Op::Remove`].
+    #[n(2)]
     pub ops: Vec<Op>,
     /// The node will add more.
+    #[n(3)]
     pub is_adding: bool,
     /// The node is waiting to leave until others hold its songs.
+    #[n(4)]
     pub leaves: bool,
     /// Its songs replace those of senders that are gone.
+    #[n(5)]
     pub replaces: bool,
 }
 
@@ -49,7 +55,7 @@ pub enum ProposalError {
 impl Proposal {
     /// The body of `POST /queue`.
     pub fn to_bytes(&self) -> Vec<u8> {
-        postcard::to_stdvec(self).unwrap_or_default()
+        cbor::encode(self, Vec::new())
     }
 
     /// Parses the body of `POST /queue`.
@@ -58,12 +64,10 @@ impl Proposal {
     /// If it is malformed.
     pub fn from_bytes(bytes: &[u8]) -> Result<Proposal, ProposalError> {
         let is_allowed = |op: &Op| matches!(op, Op::Add(..) | Op::Update(_) | Op::Remove(_));
-        let proposal = postcard::from_bytes::<Proposal>(bytes)
-            .ok()
-            .filter(|proposal| {
-                proposal.ops.iter().all(is_allowed)
-                    && proposal.ops.iter().map(Op::weight).sum::<usize>() <= MAX_PROPOSED
-            });
+        let proposal = cbor::decode::<Proposal>(bytes).filter(|proposal| {
+            proposal.ops.iter().all(is_allowed)
+                && proposal.ops.iter().map(Op::weight).sum::<usize>() <= MAX_PROPOSED
+        });
         proposal.ok_or(ProposalError::Malformed(bytes.len()))
     }
 }

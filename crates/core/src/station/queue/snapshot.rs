@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::list::EntryList;
@@ -15,14 +16,18 @@ use super::{
 };
 
 /// One element of a snapshot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Item {
     /// The next entry of the queue or of the fallback.
-    Entry(SharedEntry),
+    #[n(0)]
+    Entry(#[n(0)] SharedEntry),
     /// The next of the played entries that precede the first `Entry`. They are sent late because they are needed least.
-    Front(SharedEntry),
+    #[n(1)]
+    Front(#[n(0)] SharedEntry),
     /// The next tombstone.
-    Gone(Tombstone),
+    #[n(2)]
+    Gone(#[n(0)] Tombstone),
 }
 
 /// A queue as a flat list. It shares its entries with the queue.

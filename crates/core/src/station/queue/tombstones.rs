@@ -4,23 +4,29 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::MAX_ENTRIES;
 use super::entry::{Entry, EntryId, ListId, SourceId, Turn};
 
 /// An entry that has left the queue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Tombstone {
     /// Its id.
+    #[n(0)]
     pub id: EntryId,
     /// The list that it belonged to.
+    #[n(1)]
     pub list: Option<ListId>,
     /// Its file.
+    #[n(2)]
     pub source: Option<SourceId>,
     /// How often it was to play.
+    #[n(3)]
     pub turn: Turn,
     /// True if it was removed, and false if it was played.
+    #[n(4)]
     pub was_removed: bool,
 }
 

@@ -1,6 +1,5 @@
 //! The packets that a node lacks, in the order in which they will be played.
 
-use crate::station::legacy;
 use crate::station::plan::Plan;
 use crate::station::queue::Entry;
 use crate::station::timeline::Span;
@@ -98,10 +97,7 @@ fn missing_superseded(
     (asset, from): (Asset, u64),
     frames: &dyn Frames,
 ) -> Option<Missing> {
-    let entry = plan
-        .queue()
-        .get(span.entry()?)
-        .filter(|_| !legacy::reuses_encoding_ids(plan))?;
+    let entry = plan.queue().get(span.entry()?)?;
     let end = span.packet_at(span.first)?.1 + span.frames?;
     let first = from + asset.held_from(from, frames);
     (first < end).then_some(Missing {

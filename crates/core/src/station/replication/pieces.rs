@@ -12,7 +12,7 @@ use lanradio_wire::time::Instant;
 
 /// The smallest piece. With its last packet and the HTTP head it fills two TCP segments, which take 50 ms at 0.5 Mbit/s.
 pub const MIN_PIECE_BYTES: usize = 2_300;
-/// The largest piece: 16 s at 128 kbit/s. Releases before 0.1.5 always send and expect this much.
+/// The largest piece: 16 s at 128 kbit/s.
 pub const MAX_PIECE_BYTES: usize = 256 << 10;
 /// How long one piece should occupy the slowest link. The pieces of several rooms add up in the sender's queue.
 const BURST: Duration = Duration::from_millis(10);

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use super::update::{CatchUp, Page, PlanRequest, Update, Want};
-use crate::station::legacy;
 use crate::station::plan::Plan;
 use crate::station::plan_error::MAX_PLAN_BYTES;
 use crate::station::queue::{Op, Queue, Snapshot, Stamp};
@@ -32,12 +31,7 @@ impl PlanServer {
             queue,
             seek: plan.seek,
         };
-        let want = if legacy::lacks_operations(plan) {
-            Want::Legacy
-        } else {
-            request.want
-        };
-        let wanted = match want {
+        let wanted = match request.want {
             // A voter may have a newer timeline than the candidate. Send that, but no partial queue, which would be taken for a whole one.
             Want::Since(stamp) if has_it && !plan.has_whole_queue() => {
                 return Some(update(CatchUp::Ops(stamp, Vec::new())).to_bytes());
@@ -58,7 +52,6 @@ impl PlanServer {
                 }
                 None
             }
-            Want::Legacy => return plan.legacy_bytes(),
         };
         Some(update(self.page(queue, wanted, now)).to_bytes())
     }

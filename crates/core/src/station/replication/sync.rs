@@ -7,19 +7,17 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::update::{CatchUp, Content, Page, PlanRequest, Response, Update, Want};
-use crate::station::legacy;
+use super::update::{CatchUp, Page, PlanRequest, Response, Update, Want};
 use crate::station::plan::{Origin, Plan};
-use crate::station::plan_error::PlanError;
 use crate::station::queue::{EntryId, Op, Queue, Snapshot, Stamp, Turn};
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
+use lanradio_wire::{FrameIndex, PlanDigest, Term};
 
 /// The pause before a plan is requested again. It is short at first, because a standby cannot cover without the timeline.
 const PLAN_RETRY_DELAY: Duration = Duration::from_millis(200);
 /// The number of attempts with that pause. Each further pause is twice as long as the one before.
 const PLAN_QUICK_TRIES: u32 = 3;
-/// The longest pause: a legacy plan can have 2 MiB, and a legacy leader may serve one that never matches its digest.
+/// The longest pause, which spares a leader whose responses never arrive or are rejected.
 const MAX_PLAN_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// What a follower knows of its leader's plan.
@@ -136,8 +134,7 @@ impl PlanSync {
 
     /// Whether this node's queue has every change up to the `edition` that the leader of `term` has named.
     pub fn has_edition(&self, plan: &Plan, term: Term, edition: u64) -> bool {
-        self.is_in_step(plan, term)
-            && (legacy::lacks_operations(plan) || !self.is_behind && plan.edition() >= edition)
+        self.is_in_step(plan, term) && !self.is_behind && plan.edition() >= edition
     }
 
     /// The digest to confirm. The leader takes it to mean that this node has its edits, so the timeline alone is not enough.
@@ -155,37 +152,17 @@ impl PlanSync {
     }
 
     /// Installs a response about the plan that the leader of `term` has named. `position` is the frame that goes on air next.
-    ///
-    /// # Errors
-    /// If the plan is out of range.
     pub fn handle_response(
         &mut self,
         plan: &mut Plan,
         response: Response,
-        (me, term, position): (NodeId, Term, FrameIndex),
-    ) -> Result<(), PlanError> {
-        let is_used = match response.0 {
-            Content::Update(update) => self.install_update(plan, *update, position),
-            Content::Whole(whole) => {
-                let previous = self
-                    .displaced
-                    .as_ref()
-                    .map_or(plan.queue(), |displaced| &displaced.queue);
-                let name = whole.name();
-                let (timeline, queue, origin) = whole.import(previous, me)?;
-                self.replace_queue(plan, queue, origin, position);
-                plan.seek = None;
-                plan.install_timeline(name, timeline);
-                self.loading = None;
-                self.is_behind = false;
-                true
-            }
-        };
-        if is_used {
+        term: Term,
+        position: FrameIndex,
+    ) {
+        if self.install_update(plan, *response.0, position) {
             self.requests = None;
             self.verified = Some(term);
         }
-        Ok(())
     }
 
     /// The last whole queue, once the plan has another whole one to compare it with.
@@ -207,16 +184,10 @@ impl PlanSync {
     }
 
     /// Makes this node the leader from `position` on, with the newest plan that it has. It numbers its operations as `author`.
-    pub fn take_over(
-        &mut self,
-        plan: &mut Plan,
-        author: u64,
-        (me, term, position): (NodeId, Term, FrameIndex),
-    ) {
+    pub fn take_over(&mut self, plan: &mut Plan, author: u64, position: FrameIndex) {
         let is_newer = self.candidacy(plan).0 > plan.version();
         if let Some(response) = self.candidate.take().filter(|_| is_newer) {
-            // If the voter's plan is invalid, this node keeps its own.
-            let _ = self.handle_response(plan, response, (me, term, position));
+            self.install_update(plan, *response.0, position);
         }
         plan.take_over(author);
         self.requests = None;

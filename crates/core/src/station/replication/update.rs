@@ -1,19 +1,12 @@
-//! The request for a plan, and the formats of the response.
-//!
-//! A current node adds a query to the legacy `GET /plan/DIGEST`. A legacy leader ignores it and returns its whole plan. A current one
-//! returns the timeline and only the part of the queue that the node lacks. One request thus serves both.
+//! The request for a plan, and its response: the timeline, and the part of the queue that the node lacks.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
-use crate::station::legacy::WholePlan;
 use crate::station::plan::{Name, Seek};
 use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{Item, MAX_FRAMES, Op, Stamp, State};
 use crate::station::timeline::Timeline;
-use lanradio_wire::PlanDigest;
-
-/// The first bytes of an [`Update`]. No legacy plan can begin with them, because they are not a valid varint.
-const MAGIC: [u8; 10] = [0xff; 10];
+use lanradio_wire::{PlanDigest, cbor};
 
 /// A request for a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,8 +20,6 @@ pub struct PlanRequest {
 /// What a node needs of the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Want {
-    /// The legacy format.
-    Legacy,
     /// Only its [`State`], for a node that keeps no copy.
     State,
     /// The operations after this state, or else a snapshot.
@@ -42,7 +33,6 @@ impl PlanRequest {
     pub fn target(&self) -> String {
         let path = format!("/plan/{:06x}", self.digest.0);
         match self.want {
-            Want::Legacy => path,
             Want::State => format!("{path}?queue=0"),
             Want::Since(Stamp { author, number }) => format!("{path}?queue={author}.{number}"),
             Want::Page(Stamp { author, number }, first) => {
@@ -52,13 +42,12 @@ impl PlanRequest {
     }
 
     /// The request with this digest and this value of the `queue` parameter, or `None` if the value is malformed.
-    pub fn parse(digest: PlanDigest, queue: Option<&str>) -> Option<PlanRequest> {
-        let numbers = queue.into_iter().flat_map(|queue| queue.split('.')).take(4);
+    pub fn parse(digest: PlanDigest, queue: &str) -> Option<PlanRequest> {
+        let numbers = queue.split('.').take(4);
         let numbers: Vec<u64> = numbers
             .map(|number| number.parse().ok())
             .collect::<Option<_>>()?;
         let want = match numbers[..] {
-            [] => Want::Legacy,
             [0] => Want::State,
             [author, number] => Want::Since(Stamp { author, number }),
             [author, number, first] => Want::Page(Stamp { author, number }, first.try_into().ok()?),
@@ -68,57 +57,58 @@ impl PlanRequest {
     }
 }
 
-/// A current node's response.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The content of a response.
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Update {
     /// The timeline and its name. A page has none if the responding node has moved on to another plan.
+    #[n(0)]
     pub(super) timeline: Option<(Name, Timeline)>,
     /// The state of the responding node's queue.
+    #[n(1)]
     pub(super) stamp: Stamp,
+    #[n(2)]
     pub(super) queue: CatchUp,
-    /// It follows the other fields if there is one. Releases up to 0.1.3 neither send nor read it.
-    #[serde(skip)]
+    #[n(3)]
     pub(super) seek: Option<Seek>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub(super) enum CatchUp {
     /// The operations after this state, each with its author. More may follow.
-    Ops(Stamp, Vec<(u64, Op)>),
-    Page(Box<Page>),
-    State(Box<State>),
+    #[n(0)]
+    Ops(#[n(0)] Stamp, #[n(1)] Vec<(u64, Op)>),
+    #[n(1)]
+    Page(#[n(0)] Box<Page>),
+    #[n(2)]
+    State(#[n(0)] Box<State>),
 }
 
 /// A part of a snapshot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Page {
+    #[n(0)]
     pub(super) stamp: Stamp,
     /// The queue's state, which only the first page carries.
+    #[n(1)]
     pub(super) state: Option<State>,
+    #[n(2)]
     pub(super) first: usize,
+    #[n(3)]
     pub(super) total: usize,
+    #[n(4)]
     pub(super) items: Vec<Item>,
 }
 
 impl Update {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let bytes = match self.seek {
-            Some(seek) => postcard::to_extend(&(self, seek), MAGIC.to_vec()),
-            None => postcard::to_extend(self, MAGIC.to_vec()),
-        };
-        bytes.unwrap_or_default()
+        cbor::encode(self, Vec::new())
     }
 }
 
 /// A parsed response.
 #[derive(Debug)]
-pub struct Response(pub(super) Content);
-
-#[derive(Debug)]
-pub(super) enum Content {
-    Update(Box<Update>),
-    Whole(Box<WholePlan>),
-}
+pub struct Response(pub(super) Box<Update>);
 
 impl Response {
     /// Parses the response to a request for the plan `digest`.
@@ -126,17 +116,11 @@ impl Response {
     /// # Errors
     /// If the bytes are too long, malformed or out of range, or have another digest.
     pub fn from_bytes(bytes: &[u8], digest: PlanDigest) -> Result<Response, PlanError> {
-        let Some(body) = bytes
-            .strip_prefix(&MAGIC)
-            .filter(|_| bytes.len() <= MAX_PLAN_BYTES)
-        else {
-            let plan = WholePlan::from_bytes(bytes, digest)?;
-            return Ok(Response(Content::Whole(Box::new(plan))));
-        };
-        let (mut update, rest): (Update, _) =
-            postcard::take_from_bytes(body).map_err(|_| PlanError::Malformed(bytes.len()))?;
-        let seek = postcard::from_bytes::<Seek>(rest).ok();
-        update.seek = seek.filter(|seek| seek.frame <= MAX_FRAMES);
+        if bytes.len() > MAX_PLAN_BYTES {
+            return Err(PlanError::TooLong(bytes.len()));
+        }
+        let mut update: Update = cbor::decode(bytes).ok_or(PlanError::Malformed(bytes.len()))?;
+        update.seek = update.seek.filter(|seek| seek.frame <= MAX_FRAMES);
         if let Some((name, timeline)) = &mut update.timeline {
             timeline.check().map_err(PlanError::Range)?;
             if name.digest != digest {
@@ -149,20 +133,12 @@ impl Response {
                 return Err(PlanError::Range("version"));
             }
         }
-        Ok(Response(Content::Update(Box::new(update))))
+        Ok(Response(Box::new(update)))
     }
 
     /// The version and digest of the plan, if the response has a timeline.
     pub fn name(&self) -> Option<(u64, PlanDigest)> {
-        match &self.0 {
-            Content::Update(update) => update
-                .timeline
-                .as_ref()
-                .map(|(name, _)| (name.version, name.digest)),
-            Content::Whole(plan) => {
-                let name = plan.name();
-                Some((name.version, name.digest))
-            }
-        }
+        let (name, _) = self.0.timeline.as_ref()?;
+        Some((name.version, name.digest))
     }
 }

@@ -283,11 +283,6 @@ impl Roster {
         has_room
     }
 
-    /// Whether every other node handles partial encodings.
-    pub fn knows_partial_encodings(&self) -> bool {
-        self.peers().all(|(node, _)| node.knows_partial_encodings())
-    }
-
     /// The other nodes, ordered by id.
     pub fn peers(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
         self.peers.iter().map(|(id, peer)| (*id, peer))

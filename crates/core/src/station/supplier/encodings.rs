@@ -8,7 +8,6 @@ use std::num::NonZeroU16;
 
 use super::Supplier;
 use super::partial::is_settled_part;
-use crate::station::legacy;
 use crate::station::plan::{Origin, Plan};
 use crate::station::queue::{Entry, EntryId, Finished, Label, Packets, SharedEntry, Turn};
 use crate::station::timeline::KEPT_FRAMES;
@@ -59,7 +58,7 @@ enum Progress {
 
 impl Supplier {
     /// Starts an encoding of one of this node's songs at its frame `first`, and returns its id. A repeated encoding gets a new id, unless
-    /// `keeps_id` is set or the leader knows only one id per song.
+    /// `keeps_id` is set .
     pub fn begin(
         &mut self,
         plan: &Plan,
@@ -69,7 +68,7 @@ impl Supplier {
     ) -> Option<TrackId> {
         let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
         let is_first = entry.encoding == id.into() && self.encodings.mark_used(id);
-        let is_repeated = !is_first && !keeps_id && !legacy::reuses_encoding_ids(plan);
+        let is_repeated = !is_first && !keeps_id;
         if is_repeated || first != entry.encoding.first_frame() {
             entry.encoding = TrackId(self.random_id().0).starting_at(first);
         }

@@ -6,7 +6,6 @@
 
 use super::Supplier;
 use super::proposing::Situation;
-use crate::station::legacy;
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, Label, Packets, SharedEntry};
 use lanradio_wire::TrackId;
@@ -24,16 +23,13 @@ pub struct Recording {
 }
 
 impl Supplier {
-    /// Supplies a song from a recording, and returns the id under which to store the packets. Returns `None` if the song is gone, if this
-    /// node already supplies it, or if the leader would refuse it.
+    /// Supplies a song from a recording, and returns the id under which to store the packets. Returns `None` if the song is gone, or
+    /// this node already supplies it.
     pub fn supply(&mut self, plan: &Plan, id: EntryId, recording: Recording) -> Option<TrackId> {
         let queue = plan.queue();
         let known = Entry::clone(self.song(plan, id)?);
         let is_own = known.owner == self.me;
-        if self.encodings.contains(id)
-            || self.station.loans.contains_key(&id)
-            || legacy::refuses(plan, self.me, &known)
-        {
+        if self.encodings.contains(id) || self.station.loans.contains_key(&id) {
             return None;
         }
         let wanted = recording.encoding;
@@ -42,9 +38,7 @@ impl Supplier {
             .is_some_and(|other| other.id != id || other.packets.is_some())
             || wanted != id.into() && queue.knows(EntryId(wanted.0))
             || self.encoded(wanted).is_some();
-        let encoding = if legacy::reuses_encoding_ids(plan)
-            || known.finished() == recording.packets.finished
-        {
+        let encoding = if known.finished() == recording.packets.finished {
             known.encoding
         } else if is_taken {
             self.random_id().into()

@@ -32,7 +32,6 @@ mod station_state;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::legacy;
 use super::plan::{Origin, Plan};
 use super::queue::{Entry, EntryId, Label, ListId, Place, SharedEntry, SourceId, Turn};
 use super::random::Random;
@@ -73,8 +72,6 @@ pub enum Notice {
     Renamed(EntryId, EntryId),
     /// This sender continues the list of its previous run.
     Resumed,
-    /// The leader has not replaced the songs of senders that are gone, so it must be too old to do that.
-    NotReplaced,
 }
 
 /// Gets this node's songs and edits into the leader's queue, and tracks their encodings.
@@ -90,7 +87,6 @@ pub struct Supplier {
     proposal_number: u64,
     notices: VecDeque<Notice>,
     station: StationState,
-    pub(super) legacy: legacy::Supplying,
 }
 
 impl Supplier {
@@ -105,7 +101,6 @@ impl Supplier {
             proposal_number: 0,
             notices: VecDeque::new(),
             station: StationState::new(now),
-            legacy: legacy::Supplying::default(),
         }
     }
 
@@ -120,7 +115,6 @@ impl Supplier {
             ..Entry::new(song.id, self.me, song.turn, &song.label)
         };
         self.station.is_active = true;
-        self.legacy.handle_song(song.turn);
         self.undecided.push_back((entry.into(), song.place));
         self.station.settled = None;
     }
@@ -253,7 +247,6 @@ impl Supplier {
     /// Handles this node's leaving its station. Its songs that have not been heard by `position` are carried over to the next one.
     pub fn handle_station_end(&mut self, plan: &Plan, position: FrameIndex, now: Instant) {
         let ended = std::mem::replace(&mut self.station, StationState::new(now));
-        self.legacy.handle_station_end();
         let mut songs = ended.into_unheard(self.me, plan, position);
         songs.append(&mut self.undecided);
         if plan.queue().state().cleared.contains(&self.me) {

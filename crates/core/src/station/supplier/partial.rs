@@ -19,9 +19,8 @@ const NEAR_FRAMES: u64 = 1_000;
 type View<'a> = (&'a Plan, FrameIndex, &'a dyn Frames);
 
 impl Supplier {
-    /// This node's songs whose encodings cannot deliver the frame that is needed next, and should be dropped. Unless the node `may_skip`,
-    /// a frame ahead is always waited for.
-    pub fn unsuitable(&self, view: View<'_>, may_skip: bool) -> Vec<(EntryId, TrackId)> {
+    /// This node's songs whose encodings cannot deliver the frame that is needed next, and should be dropped.
+    pub fn unsuitable(&self, view: View<'_>) -> Vec<(EntryId, TrackId)> {
         let (plan, position, frames) = view;
         let queue = plan.queue();
         let partial = queue.encoded().filter(|entry| entry.first_frame() > 0);
@@ -30,7 +29,7 @@ impl Supplier {
             let needed = needed_frame(view, entry.id);
             let end = frames.end(entry.encoding);
             let is_own = entry.is_encoded_by(self.me);
-            let is_far = may_skip && entry.finished().is_none() && needed > end + NEAR_FRAMES;
+            let is_far = entry.finished().is_none() && needed > end + NEAR_FRAMES;
             let is_evicted = plan.seek.is_some_and(|seek| seek.song == entry.id)
                 && needed < end
                 && frames.held_from(entry.encoding, needed) == 0;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use super::Supplier;
-use crate::station::legacy::{self, Backlog};
 use crate::station::plan::Plan;
 use crate::station::queue::{
     Entry, EntryId, MAX_PROPOSED, Op, Place, Presence, Proposal, RequestId, SharedEntry,
@@ -71,7 +70,7 @@ impl Supplier {
         }
         let mut ops = self.updates(situation);
         let room = (MAX_PROPOSED - ops.len()).min(plan.room());
-        let added = self.push_additions(&mut ops, room, plan);
+        let added = self.push_additions(&mut ops, room);
         let is_adding = self.list.is_growing()
             || !self.undecided.is_empty()
             || self
@@ -109,21 +108,13 @@ impl Supplier {
     }
 
     /// Drops the records that the queue has caught up with.
-    fn forget_done(&mut self, Situation { plan, position, .. }: Situation<'_>) {
+    fn forget_done(&mut self, Situation { plan, .. }: Situation<'_>) {
         let queue = plan.queue();
-        let backlog = Backlog {
-            additions: &mut self.station.additions,
-            loans: &mut self.station.loans,
-            played: &mut self.station.played,
-        };
-        self.legacy.review(backlog, plan, self.me, position);
         let is_added = |(entry, _): &(SharedEntry, Place)| queue.knows(entry.id);
         while self.station.additions.front().is_some_and(is_added) {
             self.station.additions.pop_front();
         }
-        let is_removed = |id: &EntryId| {
-            legacy::has_removed(plan, self.me, *id).unwrap_or_else(|| queue.has_dropped(*id))
-        };
+        let is_removed = |id: &EntryId| queue.has_dropped(*id);
         while self.station.removals.first().is_some_and(is_removed) {
             self.station.removals.pop_first();
         }
@@ -149,13 +140,10 @@ impl Supplier {
         let plan = situation.plan;
         let me = self.me;
         let queue = plan.queue();
-        let lacks = |known: &Entry, own: &Entry| {
-            legacy::is_news(plan, known, own).unwrap_or_else(|| !known.agrees_with(own))
-        };
         let is_news = |own: &SharedEntry| {
             queue
                 .get(own.id)
-                .is_some_and(|known| known.owner == me && lacks(known, own))
+                .is_some_and(|known| known.owner == me && !known.agrees_with(own))
         };
         let without_packets = |entry: &Entry, is_missing| {
             SharedEntry::from(Entry {
@@ -213,15 +201,9 @@ impl Supplier {
     }
 
     /// Appends up to `room` of the waiting entries, and returns how many.
-    fn push_additions(&self, ops: &mut Vec<Op>, room: usize, plan: &Plan) -> usize {
+    fn push_additions(&self, ops: &mut Vec<Op>, room: usize) -> usize {
         let mut last: Option<(EntryId, Place)> = None;
-        for (entry, place) in self
-            .station
-            .additions
-            .iter()
-            .take(room)
-            .filter(|(entry, _)| !legacy::refuses(plan, self.me, entry))
-        {
+        for (entry, place) in self.station.additions.iter().take(room) {
             let entry = match self.encodings.get(entry.id) {
                 Some(own) => Entry {
                     list: entry.list,

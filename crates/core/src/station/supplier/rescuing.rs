@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use super::Supplier;
 use super::proposing::Situation;
-use crate::station::legacy;
 use crate::station::plan::Plan;
 use crate::station::queue::{EntryId, Place, SharedEntry, Turn};
 use crate::station::replication::Displaced;
@@ -27,10 +26,10 @@ impl Supplier {
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
-        if !legacy::hides_removals(plan) && old.was_swept_without(new) {
+        if old.was_swept_without(new) {
             additions.retain(|(entry, _)| !entry.is_looped_pick());
         }
-        self.rescue_additions(additions, plan);
+        self.rescue_additions(additions);
         self.rescue_removals(old.removed(), plan);
         let own = old
             .entries()
@@ -45,12 +44,7 @@ impl Supplier {
     }
 
     /// Proposes the edits of a stored queue.
-    pub fn rescue_stored(
-        &mut self,
-        additions: Vec<(SharedEntry, Place)>,
-        removals: Vec<EntryId>,
-        plan: &Plan,
-    ) {
+    pub fn rescue_stored(&mut self, additions: Vec<(SharedEntry, Place)>, removals: Vec<EntryId>) {
         let coming = additions
             .iter()
             .filter(|(entry, place)| *place != Place::Played && entry.turn != Turn::Fallback);
@@ -59,14 +53,13 @@ impl Supplier {
             removals,
             successors: successors.collect(),
         });
-        self.rescue_additions(additions, plan);
+        self.rescue_additions(additions);
     }
 
     /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
     /// `removed` is in the order of removal, and is used only up to the first sweep mark that the queue has not seen.
     pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
-        let is_missing =
-            |id: &EntryId| !legacy::hides_removals(plan) && !plan.queue().has_dropped(*id);
+        let is_missing = |id: &EntryId| !plan.queue().has_dropped(*id);
         let missing = removed.into_iter().filter(is_missing);
         self.station
             .removals
@@ -98,10 +91,9 @@ impl Supplier {
     }
 
     /// Proposes entries that the queue lacks, before this node's own new ones.
-    fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>, plan: &Plan) {
+    fn rescue_additions(&mut self, mut additions: Vec<(SharedEntry, Place)>) {
         let waiting: BTreeSet<EntryId> = self.additions().map(|entry| entry.id).collect();
         additions.retain(|(entry, _)| !waiting.contains(&entry.id));
-        legacy::adapt_rescued(&mut additions, plan, self.me, |song| self.renew(song));
         for addition in additions.into_iter().rev() {
             self.station.additions.push_front(addition);
         }

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use super::proposing::Situation;
 use super::{Notice, Supplier};
-use crate::station::legacy::{self, Substitute};
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId, ListId, Place, Presence, SharedEntry, SourceId, Turn};
 use crate::station::roster::Peer;
@@ -118,7 +117,6 @@ impl Supplier {
     /// Makes this node's songs replace those of senders that are gone, instead of continuing their lists.
     pub fn replace_lists(&mut self) {
         self.list.set_replaces_others(true);
-        self.legacy.restart_replacement();
     }
 
     /// Sorts the new songs into those that are in the queue already and those that have to be added. They keep their order.
@@ -215,7 +213,7 @@ impl Supplier {
 
     /// Up to `room` claimed entries whose owners are gone, with this node as their owner.
     pub(super) fn adoptions(&mut self, situation: Situation<'_>, room: usize) -> Vec<SharedEntry> {
-        let Situation { plan, position, .. } = situation;
+        let plan = situation.plan;
         let mut adoptions = Vec::new();
         let owners: Vec<NodeId> = self.station.resuming.claims.keys().copied().collect();
         for owner in owners {
@@ -246,15 +244,8 @@ impl Supplier {
                         self.station.resuming.claim(entry.owner, song)
                     }
                     Some(entry) => {
-                        match legacy::substitute_for_adoption(plan, song.id, is_usable, position) {
-                            None => {
-                                adoptions.push(adopted(entry, &song, is_usable));
-                                kept.push(song);
-                            }
-                            Some(Substitute::KeepClaim) => kept.push(song),
-                            Some(Substitute::DropClaim) => {}
-                            Some(Substitute::AddAgain) => self.add_again(&song),
-                        }
+                        adoptions.push(adopted(entry, &song, is_usable));
+                        kept.push(song);
                     }
                     None if plan.queue().knows(song.id) => {}
                     None => self.add_again(&song),
@@ -272,12 +263,6 @@ impl Supplier {
 
     /// Appends a song under a new id.
     fn add_again(&mut self, song: &Entry) {
-        let entry = self.renew(song);
-        self.station.additions.push_back((entry, Place::End));
-    }
-
-    /// A copy of the song with a new id and without packets.
-    pub(super) fn renew(&mut self, song: &Entry) -> SharedEntry {
         let id = self.random_id();
         self.notices.push_back(Notice::Renamed(song.id, id));
         let entry = Entry {
@@ -285,7 +270,7 @@ impl Supplier {
             source: song.source,
             ..Entry::new(id, self.me, song.turn, &song.label)
         };
-        entry.into()
+        self.station.additions.push_back((entry.into(), Place::End));
     }
 
     /// Whether the leader is still to be asked to replace the songs of senders that are gone.
@@ -312,15 +297,7 @@ impl Supplier {
             }
             return false;
         }
-        if !owners.contains(&self.me) || leads && !knows_others {
-            return false;
-        }
-        let has_failed = self.legacy.replacement_has_failed(plan, now);
-        if has_failed {
-            self.list.set_replaces_others(false);
-            self.notices.push_back(Notice::NotReplaced);
-        }
-        !has_failed
+        owners.contains(&self.me) && (knows_others || !leads)
     }
 }
 

@@ -10,7 +10,7 @@ mod tests;
 
 use std::collections::VecDeque;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::mix::Overlay;
 use super::queue::{EntryId, MAX_FRAMES};
@@ -27,39 +27,51 @@ pub const SILENCE: TrackId = TrackId(*b"lanradio: silent");
 pub const KEPT_FRAMES: u64 = 500;
 /// The maximum number of spans, and of runs, in a received timeline. Each has at least one frame.
 const MAX_PARTS: usize = 2 * KEPT_FRAMES as usize;
-/// The nominal length of live sound that has not ended: 248 days. It needs one, because legacy nodes cut an open span that no node holds.
+/// The nominal length of live sound that has not ended: 248 days.
 const ENDLESS: u64 = 1 << 30;
 
 /// What a span plays.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Source {
     /// A part of a song: its audio, or a joint that belongs to it.
+    #[n(0)]
     Song {
         /// The song.
+        #[n(0)]
         entry: EntryId,
         /// The packets. A joint plays from its first packet, and audio from packet `position`.
+        #[n(1)]
         asset: Asset,
         /// The number of the song's frames that come before this span.
+        #[n(2)]
         position: u64,
     },
     /// The leader's live input.
+    #[n(1)]
     Live,
     /// Nothing but announcements.
+    #[n(2)]
     Silence,
 }
 
 /// Consecutive frames of one source.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Span {
     /// What plays.
+    #[n(0)]
     pub source: Source,
     /// The index of its first frame.
+    #[n(1)]
     pub first: FrameIndex,
     /// Its length. Only the last span may be *open*, without one.
+    #[n(2)]
     pub frames: Option<u64>,
     /// The title to show.
+    #[n(3)]
     pub title: String,
     /// The artist to show; may be empty.
+    #[n(4)]
     pub artist: String,
 }
 
@@ -131,37 +143,28 @@ impl Span {
 }
 
 /// The timeline of one station.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Timeline {
+    #[n(0)]
     runs: VecDeque<RunInfo>,
+    #[n(1)]
     spans: VecDeque<Span>,
     /// Where the next span begins, or the last one while it is open.
+    #[n(2)]
     end: FrameIndex,
+    #[n(3)]
     overlay: Overlay,
     /// Counts the changes made on this node.
-    #[serde(skip)]
+    #[cbor(skip)]
     revision: u64,
 }
 
 impl Timeline {
     /// An empty timeline that begins at `first`.
     pub fn new(first: FrameIndex) -> Timeline {
-        Timeline::from_parts(VecDeque::new(), VecDeque::new(), first, Overlay::default())
-    }
-
-    /// Assembles a timeline that came from the network. Call [`Timeline::check`] before using it.
-    pub fn from_parts(
-        runs: VecDeque<RunInfo>,
-        spans: VecDeque<Span>,
-        end: FrameIndex,
-        overlay: Overlay,
-    ) -> Timeline {
         Timeline {
-            runs,
-            spans,
-            end,
-            overlay,
-            revision: 0,
+            end: first,
+            ..Timeline::default()
         }
     }
 

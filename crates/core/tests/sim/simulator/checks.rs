@@ -324,7 +324,7 @@ impl World {
         }
     }
 
-    /// S9: a leader's plan, in the legacy format, has the digest that the leader announces. The same holds for an up-to-date copy.
+    /// S9: a leader's plan has the digest that the leader announces. The same holds for an up-to-date copy.
     fn digest_matches(&mut self, number: usize) {
         let state = |host: &Host| {
             let plan = host.engine.node().plan();
@@ -341,7 +341,7 @@ impl World {
             ) && state(host) == now
         };
         let plan = self.hosts[number].engine.node().plan();
-        if self.hosts.iter().any(is_published) && plan.legacy_bytes().is_none() {
+        if self.hosts.iter().any(is_published) && !plan.matches_name() {
             self.violate("S9", format!("{number} has a stale digest"));
         }
     }

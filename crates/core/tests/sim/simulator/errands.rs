@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::replication::PlanRequest;
 
 use crate::simulator::counters::Counter;
@@ -24,15 +23,13 @@ impl World {
         self.errand(host, Host::http(host))
     }
 
-    pub(crate) fn propose(&mut self, errand: Errand, format: ProposalFormat, bytes: &[u8]) {
+    pub(crate) fn propose(&mut self, errand: Errand, bytes: &[u8]) {
         if !self.is_reachable(errand) {
             return;
         }
         let Errand { host, holder, .. } = errand;
         let now = self.hosts[holder].clock.local(self.now_us);
-        let result = self.hosts[holder]
-            .engine
-            .handle_proposal(format, bytes, now);
+        let result = self.hosts[holder].engine.handle_proposal(bytes, now);
         let said = result.map_or_else(|error| error.to_string(), |()| "accepted".into());
         self.say(&format!("{host} submits to {holder}: {said}"));
         self.count(Counter::Submissions, 1);

@@ -102,5 +102,5 @@ impl World {
 }
 
 fn is_findable(node: &Node) -> bool {
-    node.config().node.is_current() && (node.term().is_some() || node.awaits_quorum())
+    node.term().is_some() || node.awaits_quorum()
 }

@@ -4,6 +4,7 @@ use lanradio_core::engine::EngineOutput;
 use lanradio_core::station::multicast_health::{self, HealthEvent};
 use lanradio_core::station::node::{Event, Fetch, NodeOutput};
 use lanradio_wire::control::Message;
+use lanradio_wire::subscription::{Cookie, Status};
 
 use crate::simulator::counters::Counter;
 use crate::simulator::faults::Fault;
@@ -53,8 +54,14 @@ impl World {
             }
             NodeOutput::Control {
                 to: Some(to),
-                message,
+                mut message,
             } => {
+                if let Message::Subscription(answer) = &mut message
+                    && self.refuses_subscriptions
+                {
+                    answer.status = Status::Full;
+                    answer.cookie = Cookie::default();
+                }
                 let bytes = message.to_bytes();
                 self.sent_control(number, &bytes);
                 let to = self.host_at(to);
@@ -77,9 +84,9 @@ impl World {
                 let errand = self.errand(number, from);
                 self.request_piece(errand, track, first, bytes);
             }
-            NodeOutput::Propose { to, format, bytes } => {
+            NodeOutput::Propose { to, bytes } => {
                 let errand = self.errand(number, to);
-                self.later(What::Proposal(errand, format, bytes));
+                self.later(What::Proposal(errand, bytes));
             }
             NodeOutput::Event(event) => self.note(number, &event),
         }

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use lanradio_core::engine::gate::Gate;
-use lanradio_core::station::node::ProposalFormat;
 use lanradio_core::station::random::Random;
 use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
@@ -52,7 +51,7 @@ pub(crate) enum What {
     },
     Plan(Errand, PlanRequest),
     Piece(Box<Piece>),
-    Proposal(Errand, ProposalFormat, Vec<u8>),
+    Proposal(Errand, Vec<u8>),
     Streamed(Errand, Streamed),
     Encode(Errand),
     Downloads,
@@ -100,8 +99,8 @@ pub(crate) struct World {
     pub(crate) muffles_copies: bool,
     /// The hosts whose multicast is or has been bad.
     pub(crate) multicast: BTreeMap<usize, Multicast>,
-    /// Hosts that start from now on take no subscriptions, like legacy nodes.
-    pub(crate) starts_legacy: bool,
+    /// Every host answers requests for a subscription as if it were full.
+    pub(crate) refuses_subscriptions: bool,
     /// Hosts from which no frames can be copied.
     pub(crate) stingy: Vec<usize>,
     /// Replaces the response to every request for a plan: with these bytes, or with none at all.
@@ -164,7 +163,7 @@ impl World {
             muffled: Vec::new(),
             muffles_copies: false,
             multicast: BTreeMap::new(),
-            starts_legacy: false,
+            refuses_subscriptions: false,
             stingy: Vec::new(),
             plan_answer: None,
             slowest_fetch_us: 4_000,
@@ -216,9 +215,6 @@ impl World {
         config.standby = standby;
         config.quorum = self.quorum;
         config.buffer = self.buffer;
-        if self.starts_legacy {
-            config.node = NodeId(config.seed);
-        }
         config.first_frame = FrameIndex(feed.first_frame);
         if feed.first_frame > 0 {
             self.checks.wraps_of(config.station, feed.first_frame);
@@ -367,7 +363,7 @@ impl World {
             What::Beacon { .. } => {}
             What::Plan(errand, request) => self.copy_plan(errand, request),
             What::Piece(piece) => self.advance_piece(piece),
-            What::Proposal(errand, format, bytes) => self.propose(errand, format, &bytes),
+            What::Proposal(errand, bytes) => self.propose(errand, &bytes),
             What::Streamed(errand, streamed) => self.stream(errand, &streamed),
             What::Encode(errand) => self.encode(errand),
             What::Downloads => self.advance_downloads(),

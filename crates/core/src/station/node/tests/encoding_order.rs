@@ -168,9 +168,7 @@ fn songs_that_nobody_has_encoded_are_unavailable_while_their_sender_is_gone() {
         entry.packets.take_if(|_| n > 1);
         entry
     });
-    bench
-        .is_offered(ProposalFormat::Current, &entries, false)
-        .unwrap();
+    bench.is_offered(&entries, false).unwrap();
     let reasons = |bench: &Bench| {
         let queue = bench.node.plan().queue();
         Vec::from_iter(queue.entries().map(|entry| queue.unavailable(entry)))

@@ -16,9 +16,8 @@ mod transmit;
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::station::legacy;
 use crate::station::queue::{
-    Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, ProposalError, Queue, Turn,
+    Entry, EntryId, Finished, Label, Op, Packets, Place, Proposal, ProposalError, Turn,
 };
 use crate::station::supplier::{EncoderEvent, NewSong};
 use lanradio_wire::control::EndReason;
@@ -250,18 +249,11 @@ impl Bench {
     }
 
     /// Hands this leader another node's proposal of `entries`. The proposal announces more songs if any entry is still growing.
-    fn is_offered(
-        &mut self,
-        format: ProposalFormat,
-        entries: &[Entry],
-        leaves: bool,
-    ) -> Result<(), ProposalError> {
+    fn is_offered(&mut self, entries: &[Entry], leaves: bool) -> Result<(), ProposalError> {
         let queue = self.node.plan().queue();
         let op = |entry: &Entry| match queue.get(entry.id) {
             None => Op::Add(vec![entry.clone().into()], Place::End),
-            Some(_) if format == ProposalFormat::Current && entry.frames() == Some(0) => {
-                Op::Remove(entry.id)
-            }
+            Some(_) if entry.frames() == Some(0) => Op::Remove(entry.id),
             Some(_) => Op::Update(entry.clone().into()),
         };
         let is_growing = |entry: &Entry| entry.packets.is_some() && entry.frames().is_none();
@@ -273,11 +265,8 @@ impl Bench {
             leaves,
             replaces: false,
         };
-        let bytes = match format {
-            ProposalFormat::Current => proposal.to_bytes(),
-            ProposalFormat::Legacy => legacy::submission_of(&proposal, &Queue::default()),
-        };
-        let result = self.node.handle_proposal(format, &bytes, self.now);
+        let bytes = proposal.to_bytes();
+        let result = self.node.handle_proposal(&bytes, self.now);
         self.wake(self.now);
         result
     }

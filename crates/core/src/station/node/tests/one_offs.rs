@@ -1,8 +1,6 @@
 //! Tests of tracks that play once within a loop.
 
 use super::*;
-use crate::station::legacy::LegacyPlan;
-use crate::station::replication::{PlanRequest, Want};
 
 const LEADER: NodeId = NodeId(1 << 32);
 
@@ -23,43 +21,15 @@ fn loop_and_one_off(turn: Turn) -> (Bench, Bench) {
     (leader, one_off)
 }
 
-/// The formats in which the two nodes talk.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Release {
-    Current,
-    /// Release 0.1.0, which knows no hints.
-    First,
-}
-
-/// The shortest prefix of a message that can be parsed, which is all that release 0.1.0 understands.
-fn without_hints(bytes: &[u8], parses: impl Fn(&[u8]) -> bool) -> Vec<u8> {
-    let mut prefixes = (0..=bytes.len()).map(|length| &bytes[..length]);
-    prefixes.find(|prefix| parses(prefix)).unwrap().to_vec()
-}
-
 /// Connects the two nodes for `ms` milliseconds. The leader accepts every proposal.
-fn run(leader: &mut Bench, one_off: &mut Bench, ms: u64, release: Release) {
+fn run(leader: &mut Bench, one_off: &mut Bench, ms: u64) {
     for _ in 0..ms / 100 {
         leader.run_until(leader.now + Duration::from_millis(100));
         one_off.wake(one_off.now.max(leader.now));
         let (_, mut beat) = leader.beats().pop().unwrap();
         beat.succession.http_port = 8_080;
         one_off.hear(&beat);
-        if release == Release::Current {
-            one_off.fetch_plan(leader, one_off.now);
-        } else {
-            let digest = leader.node.plan().digest();
-            let want = Want::Legacy;
-            let plan = leader
-                .node
-                .plan_bytes(PlanRequest { digest, want }, leader.now)
-                .unwrap();
-            let plan = without_hints(&plan, |plan| LegacyPlan::from_bytes(plan, digest).is_ok());
-            one_off
-                .node
-                .handle_plan(digest, &plan, one_off.now)
-                .unwrap();
-        }
+        one_off.fetch_plan(leader, one_off.now);
         one_off.wake(one_off.now + Duration::from_millis(1));
         let station = Some(leader.node.ctx.config.station);
         let hello = Message::Hello(hello_of(
@@ -75,21 +45,8 @@ fn run(leader: &mut Bench, one_off: &mut Bench, ms: u64, release: Release) {
         let (events, outputs): (Vec<_>, Vec<_>) = log.partition(is_event);
         one_off.log = events;
         for (_, output) in outputs {
-            if let NodeOutput::Propose {
-                format, mut bytes, ..
-            } = output
-            {
-                assert_eq!(format == ProposalFormat::Legacy, release == Release::First);
-                if release == Release::First {
-                    let queue = Queue::default();
-                    bytes = without_hints(&bytes, |bytes| {
-                        legacy::proposal_of(bytes, &queue, |_| true).is_ok()
-                    });
-                }
-                leader
-                    .node
-                    .handle_proposal(format, &bytes, leader.now)
-                    .unwrap();
+            if let NodeOutput::Propose { bytes, .. } = output {
+                leader.node.handle_proposal(&bytes, leader.now).unwrap();
                 leader.stock(5, 60);
             }
         }
@@ -99,9 +56,9 @@ fn run(leader: &mut Bench, one_off: &mut Bench, ms: u64, release: Release) {
 #[test]
 fn a_song_sent_to_a_loop_plays_once_and_its_sender_ends() {
     let (mut leader, mut one_off) = loop_and_one_off(Turn::Once);
-    run(&mut leader, &mut one_off, 3_000, Release::Current);
+    run(&mut leader, &mut one_off, 3_000);
     assert!(!one_off.node.has_followed_to_own_end(), "not to its end");
-    run(&mut leader, &mut one_off, 7_000, Release::Current);
+    run(&mut leader, &mut one_off, 7_000);
     assert!(one_off.node.has_followed_to_own_end());
     let tracks = leader.songs_sent();
     assert!(tracks.starts_with(&[0, 1, 5, 0, 1, 0]), "{tracks:?}");
@@ -111,7 +68,7 @@ fn a_song_sent_to_a_loop_plays_once_and_its_sender_ends() {
 fn sender_is_warned_if_its_song_cannot_be_copied() {
     let (mut leader, mut one_off) = loop_and_one_off(Turn::Once);
     for _ in 0..60 {
-        run(&mut leader, &mut one_off, 100, Release::Current);
+        run(&mut leader, &mut one_off, 100);
         leader.shelf.0.remove(&track(5));
     }
     assert!(leader.songs_sent().starts_with(&[0, 1, 0]));
@@ -124,21 +81,10 @@ fn sender_is_warned_if_its_song_cannot_be_copied() {
 #[test]
 fn the_loop_of_a_second_sender_joins_the_loop() {
     let (mut leader, mut one_off) = loop_and_one_off(Turn::Looped);
-    run(&mut leader, &mut one_off, 12_000, Release::Current);
+    run(&mut leader, &mut one_off, 12_000);
     assert!(!one_off.node.has_followed_to_own_end());
     let tracks = leader.songs_sent();
     assert!(tracks.starts_with(&[0, 1, 5, 0, 1, 5]), "{tracks:?}");
-}
-
-#[test]
-fn the_sender_of_a_song_ends_when_it_was_heard_though_an_old_leader_repeats_it() {
-    let (mut leader, mut one_off) = loop_and_one_off(Turn::Once);
-    run(&mut leader, &mut one_off, 12_000, Release::First);
-    let tracks = leader.songs_sent();
-    assert!(tracks.starts_with(&[0, 1, 5, 0, 1, 5]), "{tracks:?}");
-    let entry = leader.node.plan().queue().get(song(5)).unwrap();
-    assert_eq!(entry.turn, Turn::Looped);
-    assert!(one_off.node.has_followed_to_own_end());
 }
 
 #[test]

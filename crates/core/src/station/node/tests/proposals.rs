@@ -5,8 +5,6 @@ use crate::station::queue::MAX_PLAYED;
 use lanradio_wire::artwork::{ARTWORK, ArtworkRef};
 use lanradio_wire::election::Succession;
 
-const FORMATS: [ProposalFormat; 2] = [ProposalFormat::Current, ProposalFormat::Legacy];
-
 /// The last heartbeat of `leader`, changed to announce an HTTP port.
 fn last_beat(leader: &Bench) -> Heartbeat {
     let (_, mut beat) = leader.beats().pop().unwrap();
@@ -64,17 +62,12 @@ fn a_sender_that_joins_stays_until_its_tracks_were_planned_and_played() {
     assert!(!joiner.node.has_followed_to_own_end(), "not even known");
     let bytes = proposals(&joiner).pop().unwrap();
     let now = leader.now;
-    let refused = leader
-        .node
-        .handle_proposal(ProposalFormat::Current, &bytes, now);
+    let refused = leader.node.handle_proposal(&bytes, now);
     assert_eq!(refused, Err(ProposalError::Stranger), "no hello yet");
     meets(&mut leader, &joiner);
     // A proposal can arrive twice.
     for _ in 0..2 {
-        leader
-            .node
-            .handle_proposal(ProposalFormat::Current, &bytes, leader.now)
-            .unwrap();
+        leader.node.handle_proposal(&bytes, leader.now).unwrap();
     }
     leader.stock(5, 60);
     leader.run_until(at_ms(200));
@@ -152,10 +145,7 @@ fn joining_sender_leaves_once_its_tracks_are_safe() {
     run(&mut leader, &mut joiner);
     let bytes = proposals(&joiner).pop().unwrap();
     meets(&mut leader, &joiner);
-    leader
-        .node
-        .handle_proposal(ProposalFormat::Current, &bytes, leader.now)
-        .unwrap();
+    leader.node.handle_proposal(&bytes, leader.now).unwrap();
     let music = joiner.node.uncopied_music(&joiner.shelf);
     assert!(!joiner.is_done() && music == Duration::from_millis(1_200));
     leader.stock(5, 60);
@@ -188,50 +178,43 @@ fn hello(node: NodeId) -> Message {
 
 #[test]
 fn node_cannot_end_the_track_of_another() {
-    for format in FORMATS {
-        let (me, other, third) = (NodeId(1 << 32), NodeId(5 << 32), NodeId(6 << 32));
-        let config = Config {
-            node: me,
-            station: StationId(7),
-            ..config()
-        };
-        let mut leader = Bench::new(config, START);
-        leader.add(0);
-        leader.grow(0, 200);
-        leader.run_until(at_ms(1_000));
-        let now = leader.now;
-        for node in [other, third] {
-            leader.node.handle_control(addr(5), &hello(node), now, now);
-        }
-        leader
-            .is_offered(format, &[encoded_entry(other, 5, None)], false)
-            .unwrap();
-        let before = leader.node.plan().queue().snapshot();
-        for (forger, n) in [(third, 0), (me, 0), (third, 5), (me, 5)] {
-            let result = leader.is_offered(format, &[encoded_entry(forger, n, Some(1))], false);
-            // A restarted sender may ask for the entry of another node, so the planner decides about that.
-            let is_malformed = forger == me || format == ProposalFormat::Legacy;
-            assert_eq!(
-                matches!(result, Err(ProposalError::Malformed(_))),
-                is_malformed
-            );
-        }
-        assert_eq!(leader.node.plan().queue().snapshot(), before);
-        let rejected = if format == ProposalFormat::Legacy {
-            4
-        } else {
-            2
-        };
-        assert_eq!(leader.node.rejected()["submission_malformed"], rejected);
-        leader.finish(0, 200);
-        leader.node.set_listing(false);
-        leader.stock(5, 60);
-        leader
-            .is_offered(format, &[encoded_entry(other, 5, Some(60))], false)
-            .unwrap();
-        leader.run_until(at_ms(10_000));
-        assert_eq!(leader.indices(), (0..260).collect::<Vec<_>>());
+    let (me, other, third) = (NodeId(1 << 32), NodeId(5 << 32), NodeId(6 << 32));
+    let config = Config {
+        node: me,
+        station: StationId(7),
+        ..config()
+    };
+    let mut leader = Bench::new(config, START);
+    leader.add(0);
+    leader.grow(0, 200);
+    leader.run_until(at_ms(1_000));
+    let now = leader.now;
+    for node in [other, third] {
+        leader.node.handle_control(addr(5), &hello(node), now, now);
     }
+    leader
+        .is_offered(&[encoded_entry(other, 5, None)], false)
+        .unwrap();
+    let before = leader.node.plan().queue().snapshot();
+    for (forger, n) in [(third, 0), (me, 0), (third, 5), (me, 5)] {
+        let result = leader.is_offered(&[encoded_entry(forger, n, Some(1))], false);
+        // A restarted sender may ask for the entry of another node, so the planner decides about that.
+        let is_malformed = forger == me;
+        assert_eq!(
+            matches!(result, Err(ProposalError::Malformed(_))),
+            is_malformed
+        );
+    }
+    assert_eq!(leader.node.plan().queue().snapshot(), before);
+    assert_eq!(leader.node.rejected()["submission_malformed"], 2);
+    leader.finish(0, 200);
+    leader.node.set_listing(false);
+    leader.stock(5, 60);
+    leader
+        .is_offered(&[encoded_entry(other, 5, Some(60))], false)
+        .unwrap();
+    leader.run_until(at_ms(10_000));
+    assert_eq!(leader.indices(), (0..260).collect::<Vec<_>>());
 }
 
 #[test]
@@ -246,9 +229,7 @@ fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
     let (now, from) = (leader.now, "[fe80::5%3]:5010".parse().unwrap());
     leader.node.handle_control(from, &hello, now, now);
     let theirs = [encoded_entry(owner, 5, Some(60))];
-    leader
-        .is_offered(ProposalFormat::Current, &theirs, false)
-        .unwrap();
+    leader.is_offered(&theirs, false).unwrap();
     leader.run_until(now + Duration::from_secs(1));
     let asked = leader.log.iter().find_map(|(_, output)| match output {
         NodeOutput::Fetch(Fetch::Frames { from, .. }) => Some(from.to_string()),
@@ -259,125 +240,117 @@ fn a_track_is_copied_from_its_owner_on_the_interface_that_leads_there() {
 
 #[test]
 fn artwork_is_copied_once_its_song_could_begin_and_skipped_if_nobody_has_it() {
-    for format in FORMATS {
-        let owner = NodeId(5 << 32);
-        let readiness = TakeoverReadiness {
-            http_port: 5_011,
-            ..Default::default()
-        };
-        let hello = Message::Hello(hello_of(owner, Some(StationId(7)), readiness));
-        let mut leader = leader();
-        let now = leader.now;
-        leader.node.handle_control(addr(5), &hello, now, now);
-        let artwork = ArtworkRef::of(b"picture").unwrap();
-        let mut theirs = encoded_entry(owner, 5, Some(900));
-        theirs.label.artwork = Some(artwork);
-        leader.is_offered(format, &[theirs], false).unwrap();
-        let asked = |leader: &mut Bench, came| {
-            leader.node.handle_frames(came, None, leader.now);
-            leader.run_until(leader.now + Duration::from_millis(110));
-            let asked = leader
-                .log
-                .iter()
-                .rev()
-                .find_map(|(_, output)| match output {
-                    NodeOutput::Fetch(Fetch::Frames { track, first, .. }) => Some((*track, *first)),
-                    _ => None,
-                });
-            asked.unwrap()
-        };
-        assert_eq!(asked(&mut leader, false), (track(5), 0));
-        leader.stock(5, 249);
-        assert_eq!(asked(&mut leader, true), (track(5), 249));
-        leader.stock(5, 500);
-        for _ in 0..3 {
-            assert_eq!(asked(&mut leader, true), (artwork.id, ARTWORK));
-            leader.node.handle_frames(false, None, leader.now);
-        }
-        assert_eq!(asked(&mut leader, false), (track(5), 500));
-        leader.stock(5, 700);
-        assert_eq!(asked(&mut leader, true), (track(5), 700));
+    let owner = NodeId(5 << 32);
+    let readiness = TakeoverReadiness {
+        http_port: 5_011,
+        ..Default::default()
+    };
+    let hello = Message::Hello(hello_of(owner, Some(StationId(7)), readiness));
+    let mut leader = leader();
+    let now = leader.now;
+    leader.node.handle_control(addr(5), &hello, now, now);
+    let artwork = ArtworkRef::of(b"picture").unwrap();
+    let mut theirs = encoded_entry(owner, 5, Some(900));
+    theirs.label.artwork = Some(artwork);
+    leader.is_offered(&[theirs], false).unwrap();
+    let asked = |leader: &mut Bench, came| {
+        leader.node.handle_frames(came, None, leader.now);
+        leader.run_until(leader.now + Duration::from_millis(110));
+        let asked = leader
+            .log
+            .iter()
+            .rev()
+            .find_map(|(_, output)| match output {
+                NodeOutput::Fetch(Fetch::Frames { track, first, .. }) => Some((*track, *first)),
+                _ => None,
+            });
+        asked.unwrap()
+    };
+    assert_eq!(asked(&mut leader, false), (track(5), 0));
+    leader.stock(5, 249);
+    assert_eq!(asked(&mut leader, true), (track(5), 249));
+    leader.stock(5, 500);
+    for _ in 0..3 {
+        assert_eq!(asked(&mut leader, true), (artwork.id, ARTWORK));
+        leader.node.handle_frames(false, None, leader.now);
     }
+    assert_eq!(asked(&mut leader, false), (track(5), 500));
+    leader.stock(5, 700);
+    assert_eq!(asked(&mut leader, true), (track(5), 700));
 }
 
 #[test]
 fn a_track_is_not_shorter_than_what_was_sent_of_it() {
-    for format in FORMATS {
-        let owner = NodeId(5 << 32);
-        let mut leader = leader();
+    let owner = NodeId(5 << 32);
+    let mut leader = leader();
+    let now = leader.now;
+    // The owner counts as present only while it sends hellos.
+    leader.node.handle_control(addr(5), &hello(owner), now, now);
+    leader
+        .is_offered(&[encoded_entry(owner, 5, None)], false)
+        .unwrap();
+    leader.stock(5, 600);
+    for ms in (100..8_000).step_by(500) {
         let now = leader.now;
-        // The owner counts as present only while it sends hellos.
         leader.node.handle_control(addr(5), &hello(owner), now, now);
-        leader
-            .is_offered(format, &[encoded_entry(owner, 5, None)], false)
-            .unwrap();
-        leader.stock(5, 600);
-        for ms in (100..8_000).step_by(500) {
-            let now = leader.now;
-            leader.node.handle_control(addr(5), &hello(owner), now, now);
-            leader.run_until(at_ms(ms));
-        }
-        let sent = leader.indices().len();
-        assert!(sent > 300, "{sent}");
-        let entries = [
-            encoded_entry(owner, 5, Some(10)),
-            encoded_entry(owner, 6, Some(60)),
-        ];
-        leader.stock(6, 60);
-        leader.is_offered(format, &entries, false).unwrap();
-        leader.run_until(at_ms(20_000));
-        let indices = leader.indices();
-        assert_eq!(indices, (0..indices.len() as u64).collect::<Vec<_>>());
-        let media = leader.media();
-        let of_next: Vec<_> = media.iter().filter(|sent| sent.track == 6).collect();
-        assert!(of_next.iter().map(|sent| u64::from(sent.k)).eq(0..60));
-        assert!(leader.is_done());
+        leader.run_until(at_ms(ms));
     }
+    let sent = leader.indices().len();
+    assert!(sent > 300, "{sent}");
+    let entries = [
+        encoded_entry(owner, 5, Some(10)),
+        encoded_entry(owner, 6, Some(60)),
+    ];
+    leader.stock(6, 60);
+    leader.is_offered(&entries, false).unwrap();
+    leader.run_until(at_ms(20_000));
+    let indices = leader.indices();
+    assert_eq!(indices, (0..indices.len() as u64).collect::<Vec<_>>());
+    let media = leader.media();
+    let of_next: Vec<_> = media.iter().filter(|sent| sent.track == 6).collect();
+    assert!(of_next.iter().map(|sent| u64::from(sent.k)).eq(0..60));
+    assert!(leader.is_done());
 }
 
 #[test]
 fn joints_that_nobody_has_are_given_up_when_a_sender_waits_to_leave() {
-    for format in FORMATS {
-        let owner = NodeId(5 << 32);
-        let mut leader = leader();
-        let now = leader.now;
-        leader.node.handle_control(addr(5), &hello(owner), now, now);
-        let mut entries = [5, 6].map(|n| encoded_entry(owner, n, Some(60)));
-        entries[1].packets.as_mut().unwrap().follows = Some(track(5));
-        entries[0].packets.as_mut().unwrap().has_ending = true;
-        leader.stock(5, 60);
-        leader.stock(6, 60);
-        leader.is_offered(format, &entries, false).unwrap();
-        leader.run_until(at_ms(600));
-        assert_eq!(
-            leader.node.ctx.session.held_to,
-            Some(track(5)),
-            "the rest may come"
-        );
-        leader.is_offered(format, &entries, true).unwrap();
-        leader.run_until(at_ms(1_100));
-        assert_eq!(leader.node.ctx.session.held_to, Some(track(6)));
-    }
+    let owner = NodeId(5 << 32);
+    let mut leader = leader();
+    let now = leader.now;
+    leader.node.handle_control(addr(5), &hello(owner), now, now);
+    let mut entries = [5, 6].map(|n| encoded_entry(owner, n, Some(60)));
+    entries[1].packets.as_mut().unwrap().follows = Some(track(5));
+    entries[0].packets.as_mut().unwrap().has_ending = true;
+    leader.stock(5, 60);
+    leader.stock(6, 60);
+    leader.is_offered(&entries, false).unwrap();
+    leader.run_until(at_ms(600));
+    assert_eq!(
+        leader.node.ctx.session.held_to,
+        Some(track(5)),
+        "the rest may come"
+    );
+    leader.is_offered(&entries, true).unwrap();
+    leader.run_until(at_ms(1_100));
+    assert_eq!(leader.node.ctx.session.held_to, Some(track(6)));
 }
 
 #[test]
 fn empty_track_does_not_affect_other_tracks() {
-    for format in FORMATS {
-        let owner = NodeId(5 << 32);
-        let mut leader = leader();
-        let now = leader.now;
-        leader.node.handle_control(addr(5), &hello(owner), now, now);
-        leader
-            .is_offered(format, &[encoded_entry(owner, 5, None)], false)
-            .unwrap();
-        leader.stock(5, 600);
-        leader.run_until(at_ms(500));
-        leader
-            .is_offered(format, &[encoded_entry(owner, 5, Some(0))], false)
-            .unwrap();
-        leader.run_until(at_ms(10_000));
-        assert_eq!(leader.indices(), (0..100).collect::<Vec<_>>());
-    }
+    let owner = NodeId(5 << 32);
+    let mut leader = leader();
+    let now = leader.now;
+    leader.node.handle_control(addr(5), &hello(owner), now, now);
+    leader
+        .is_offered(&[encoded_entry(owner, 5, None)], false)
+        .unwrap();
+    leader.stock(5, 600);
+    leader.run_until(at_ms(500));
+    leader
+        .is_offered(&[encoded_entry(owner, 5, Some(0))], false)
+        .unwrap();
+    leader.run_until(at_ms(10_000));
+    assert_eq!(leader.indices(), (0..100).collect::<Vec<_>>());
 }
 
 /// Returns a sender with a 60-frame file that has followed `leader` to the end of its programme, unable to reach its API.

@@ -53,9 +53,8 @@ impl Replica {
 
     fn take_over(&mut self, counter: u32) {
         self.counter = counter;
-        let situation = (NodeId(9), self.term(), FrameIndex(0));
         self.sync
-            .take_over(&mut self.plan, counter.into(), situation);
+            .take_over(&mut self.plan, counter.into(), FrameIndex(0));
         self.plan.publish();
     }
 
@@ -80,10 +79,8 @@ impl Replica {
 
     fn receive(&mut self, leader: &Replica, bytes: &[u8]) {
         let response = Response::from_bytes(bytes, leader.plan.digest()).unwrap();
-        let situation = (NodeId(9), leader.term(), FrameIndex(0));
         self.sync
-            .handle_response(&mut self.plan, response, situation)
-            .unwrap();
+            .handle_response(&mut self.plan, response, leader.term(), FrameIndex(0));
     }
 
     /// Makes one request, if it needs any, and returns the response.
@@ -118,7 +115,7 @@ fn a_follower_gets_only_the_operations_that_it_lacks() {
     let mut leader = Replica::leader(2_500);
     let mut follower = Replica::default();
     assert_eq!(follower.catch_up(&mut leader), 3);
-    // The first song is within the window of the digest, and the second is not.
+    // The first song is covered by the digest, and the second is not.
     for n in [0, 2_000] {
         leader.edit(Op::Remove(id(n)));
         let bytes = follower.fetch(&mut leader).unwrap();
@@ -161,7 +158,7 @@ fn the_first_page_has_the_entries_around_the_cursor() {
         (&Origin::Partial, 1_000)
     );
     assert_eq!(plan.queue().next(), leader.plan.queue().next());
-    assert_eq!(plan.legacy_bytes(), leader.plan.legacy_bytes());
+    assert!(plan.matches_name());
     assert!(!follower.sync.is_in_step(plan, leader.term()));
     assert_eq!(follower.catch_up(&mut leader), 3);
     assert!(
@@ -295,24 +292,16 @@ fn a_request_is_read_back_from_its_target() {
         author: u64::MAX,
         number: 5,
     };
-    for want in [
-        Want::Legacy,
-        Want::State,
-        Want::Since(stamp),
-        Want::Page(stamp, 1_000),
-    ] {
+    for want in [Want::State, Want::Since(stamp), Want::Page(stamp, 1_000)] {
         let target = PlanRequest { digest, want }.target();
-        let query = target
-            .strip_prefix("/plan/000abc")
-            .unwrap()
-            .strip_prefix("?queue=");
+        let query = target.strip_prefix("/plan/000abc?queue=").unwrap();
         assert_eq!(
             PlanRequest::parse(digest, query),
             Some(PlanRequest { digest, want })
         );
     }
     for query in ["", "1", "1.", "1.x", "-1.2", "1.2.3.4"] {
-        assert_eq!(PlanRequest::parse(digest, Some(query)), None, "{query}");
+        assert_eq!(PlanRequest::parse(digest, query), None, "{query}");
     }
 }
 
@@ -348,7 +337,7 @@ fn the_bytes_of_an_edit_do_not_grow_with_the_queue() {
         }))
     });
     for ((edit, short), (_, long)) in short.into_iter().zip(long) {
-        // Operation numbers are varints, so a longer queue may cost a few more bytes.
+        // Larger operation numbers take more bytes, so a longer queue may cost a few more.
         assert!(
             long <= short + 16 && long < 2_000,
             "{edit:?}: {short} and {long} bytes"

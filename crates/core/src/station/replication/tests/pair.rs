@@ -258,8 +258,8 @@ impl Pair {
                 }
             }
             NodeOutput::Fetch(Fetch::Frames { .. }) => sender.handle_frames(false, None, now),
-            NodeOutput::Propose { format, bytes, .. } => {
-                receiver.handle_proposal(format, &bytes, now).unwrap();
+            NodeOutput::Propose { bytes, .. } => {
+                receiver.handle_proposal(&bytes, now).unwrap();
                 self.bytes += bytes.len();
             }
             NodeOutput::Event(Event::Commanded { outcome, .. }) => outcome.unwrap(),
