@@ -12,8 +12,8 @@ use lanradio_core::site::{
 };
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::{
-    BUCKETS, Beacon, Body, Field, Key, LegacyRoom, NumberedSetting, Packet, Route, SiteId,
-    SpeakerId, Stamp, Storage, Value, clip, resume, time,
+    BUCKETS, Beacon, Body, Field, Key, NumberedSetting, Packet, Route, SiteId, SpeakerId, Stamp,
+    Storage, Value, clip, resume, time,
 };
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -122,7 +122,6 @@ impl Node {
             Body::Goodbye => "goodbye",
             Body::Summary { .. } => "summary",
             Body::Fields(_) => "fields",
-            Body::Legacy(_) => "released",
             Body::Resume(_) => "resume",
             Body::Clip(_) => "clip",
             Body::Time(_) => "time",
@@ -224,7 +223,7 @@ fn beacon_with_odd_settings(site: &Site) -> Body {
 }
 
 /// One message of each kind, from a visitor named hall.
-fn bodies(site: &Site) -> [Body; 12] {
+fn bodies(site: &Site) -> [Body; 11] {
     let mut presence = site.presence().clone();
     presence.name = "hall".into();
     presence.is_resident = false;
@@ -264,11 +263,6 @@ fn bodies(site: &Site) -> [Body; 12] {
         },
         Body::Query,
         Body::Goodbye,
-        Body::Legacy(vec![LegacyRoom {
-            node: NodeId(4),
-            name: "yard".into(),
-            volume: None,
-        }]),
         Body::Resume(resume::Message::Offer {
             station: "jazz".into(),
             version: resume::Version {

@@ -276,7 +276,7 @@ fn code_of_site_edit(refusal: &site::Refusal) -> ErrorCode {
         Refusal::Ambiguous { .. } => ErrorCode::AmbiguousRoom,
         Refusal::NoRooms => ErrorCode::NoRooms,
         Refusal::Fixed { .. } | Refusal::Tied(_) => ErrorCode::FixedSetting,
-        Refusal::Legacy(_) => ErrorCode::OutdatedNode,
+        Refusal::Outdated(_) => ErrorCode::OutdatedNode,
         Refusal::Online(_) => ErrorCode::RoomIsOnline,
         Refusal::NoSuchStation(_) => ErrorCode::NoSuchStation,
         Refusal::StationInUse(_) => ErrorCode::StationInUse,

@@ -21,7 +21,6 @@ fn site_corpus_reaches_every_message_and_every_kind_of_file() {
         "goodbye",
         "query",
         "refused edit",
-        "released",
         "resume",
         "site_flood",
         "stored fields",

@@ -66,11 +66,6 @@ fn judge_list(survey: &Survey, probe: &Probe, media_port: u16, findings: &mut Fi
     match &survey.list {
         // The network checks have already reported that no other computer answers.
         List::Received | List::NoNode => {}
-        List::Outdated => findings.doubt(
-            "site",
-            "the site's problems are unknown, because the computer that answered runs an older release",
-            "update lanradio on all computers",
-        ),
         List::Failed(why) => findings.doubt(
             "site",
             format!("the site's problems are unknown: {why}"),
@@ -150,7 +145,6 @@ mod tests {
     fn unknown_list_fails_nothing_but_all_is_not_well() {
         assert_eq!(verdict(List::Received, None), (0, true));
         assert_eq!(verdict(List::NoNode, None), (0, true));
-        assert_eq!(verdict(List::Outdated, None), (0, false));
         assert_eq!(verdict(List::Failed("timed out".into()), None), (0, false));
     }
 

@@ -13,7 +13,7 @@ use lanradio_wire::site::Cause;
 /// What is known of the failure to copy from one computer.
 #[derive(Default)]
 struct Failure<'a> {
-    /// The nodes that report it. There are none if only that computer has noticed, as among rooms of an older release.
+    /// The nodes that report it. There are none if only that computer has noticed.
     copiers: BTreeSet<&'a str>,
     duration: Duration,
 }

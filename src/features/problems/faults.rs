@@ -19,10 +19,8 @@ pub(super) fn add_conditions<'a>(
     for reported in hearsay {
         let name = &reported.fault.subject;
         let mut speakers = view.rooms.iter().flat_map(|room| &room.speakers);
-        // A speaker of this release is listed as offline or reports its own faults, and that is more recent than the leader's list.
-        let speaks_for_itself = speakers.any(|speaker| {
-            speaker.name == *name && (!speaker.is_online() || speaker.version.is_some())
-        });
+        // A speaker of the site is listed as offline or reports its own faults, and that is more recent than the leader's list.
+        let speaks_for_itself = speakers.any(|speaker| speaker.name == *name);
         if !speaks_for_itself {
             conditions.extend(condition(reported, view));
         }

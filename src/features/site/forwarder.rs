@@ -18,7 +18,6 @@ use crate::api::json_list::MAX_LIST_BYTES;
 use crate::api::request::{Call, Reply};
 use crate::features::library::request::{Added, Enqueue, EnqueueAt};
 use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
-use lanradio_catalog::Catalog;
 use lanradio_core::site::{Refusal, Site};
 use lanradio_core::station::directory::Directory;
 use lanradio_core::station::random::Random;
@@ -74,7 +73,6 @@ impl Forwarder {
         mut call: ForwardCall,
         site: &Site,
         directory: &Directory,
-        catalog: &Catalog,
         own: Option<SocketAddr>,
     ) {
         let nodes = match &mut call {
@@ -98,21 +96,6 @@ impl Forwarder {
             {
                 self.outputs
                     .push_back(Output::Enqueue(without_station(call)));
-            }
-            ForwardCall::EnqueueAt(mut call) => {
-                let enqueue = &mut call.request.enqueue;
-                let version = version_at(nodes.last(), site);
-                if version.is_some_and(lacks_interludes) {
-                    enqueue.drop_interlude();
-                }
-                // If this node lacks the music, the other one may still find it.
-                if version == Some("")
-                    && let Ok(Some(older)) = enqueue.for_older_node(catalog, &site.saved())
-                {
-                    *enqueue = older;
-                }
-                let otherwise = RequestError::nothing_on_air(Some(&call.request.station));
-                self.forward(ForwardCall::EnqueueAt(call), nodes, otherwise);
             }
             ForwardCall::GetDevices(call) if nodes.is_empty() => {
                 self.outputs.push_back(Output::Devices(call.reply));
@@ -196,16 +179,6 @@ impl Forwarder {
     }
 }
 
-/// Whether the leader of this node's station would let an interlude end in silence.
-pub(crate) fn leader_lacks_interludes(site: &Site, directory: &Directory) -> bool {
-    let leader = site
-        .presence()
-        .station
-        .as_deref()
-        .and_then(|station| leader_api(station, site, directory));
-    version_at(leader.as_ref(), site).is_some_and(lacks_interludes)
-}
-
 /// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away later.
 fn adds_to(station: &str, own: &Presence) -> bool {
     is_tuned_to(station, own) && (station.is_empty() || !is_idle_room(own))
@@ -254,27 +227,9 @@ fn leader_first(station: &str, site: &Site, directory: &Directory) -> Vec<Socket
     nodes
 }
 
-/// Orders the nodes of a station, the best first: those on air, then those without a speaker. Among equals, release 0.1.2 comes last,
-/// because it lacks most rules for guests. It reports no version.
-fn rank(node: &Presence) -> (Option<bool>, bool, bool) {
-    let off_air = (node.playback == Playback::Waiting).then_some(node.speaker.is_some());
-    (
-        off_air,
-        node.version.is_empty(),
-        lacks_interludes(&node.version),
-    )
-}
-
-/// The version of the node whose API is at this address; empty for 0.1.2.
-fn version_at<'a>(api: Option<&SocketAddr>, site: &'a Site) -> Option<&'a str> {
-    let node = site
-        .neighbours()
-        .find(|node| api == Some(&at_port(node.addr, node.presence.http_port)))?;
-    Some(&node.presence.version)
-}
-
-fn lacks_interludes(version: &str) -> bool {
-    matches!(version.split('+').next(), Some("" | "0.1.3"))
+/// Orders the nodes of a station, the best first: those on air, then those without a speaker.
+fn rank(node: &Presence) -> Option<bool> {
+    (node.playback == Playback::Waiting).then_some(node.speaker.is_some())
 }
 
 /// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.
@@ -290,10 +245,6 @@ fn locate(
         return Err(Refusal::Ambiguous { name, ids }.into());
     };
     let name = &speaker.name;
-    // Release 0.1.2 reports no version.
-    if speaker.is_online() && speaker.version.is_none() {
-        return Err(Refusal::Legacy(name.clone()).into());
-    }
     let Some(node) = speaker.node else {
         let why = format!("{name} is offline; switch its computer on, and try again");
         return Err(RequestError::new(ErrorCode::Conflict, why));
@@ -377,34 +328,6 @@ fn give_id(body: &mut Vec<u8>, number: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn node_of_an_older_release_is_tried_last_among_those_on_air() {
-        let node = |playback, version: &str| Presence {
-            name: "hall".into(),
-            http_port: 7_777,
-            is_resident: false,
-            station: Some("terrace".into()),
-            playback,
-            speaker: None,
-            library: 0,
-            is_host: false,
-            clock: Default::default(),
-            sounds: 0,
-            rooms_digest: None,
-            version: version.into(),
-            identity: None,
-            faults: Vec::new(),
-            settings: Vec::new(),
-        };
-        let nodes = [
-            node(Playback::Paused, "1.0"),
-            node(Playback::Playing, ""),
-            node(Playback::Waiting, "1.0"),
-            node(Playback::Waiting, ""),
-        ];
-        assert!(nodes.iter().map(rank).is_sorted_by(|one, next| one < next));
-    }
 
     #[test]
     fn forwarded_command_always_has_an_id() {

@@ -1,9 +1,7 @@
 //! The problems that follow from the site's document: rooms that are offline, and the name of an edit that was overruled.
 
-use super::report::Report;
-use crate::reporting::monitor::problem::{Code, Condition, Problem};
+use crate::reporting::monitor::problem::{Code, Condition};
 use lanradio_core::site::{Site, Symptom, View};
-use lanradio_sys::clock::Clock;
 use lanradio_wire::site::{Cause, Key};
 
 /// The resident speakers that are not running.
@@ -30,23 +28,6 @@ pub(crate) fn untrusted_clock() -> Condition {
 pub(crate) fn overruled_edit(site: &Site) -> Option<Symptom> {
     let setting = setting_name(site.overruled_edit()?, site);
     Some(Symptom::about(Cause::EditOverruled, &setting))
-}
-
-/// Adds the problems that a report shows by itself, because a node of release 0.1.2 lists none.
-pub(super) fn with_evident_problems(mut report: Report) -> Report {
-    if !report.problems.is_empty() {
-        return report;
-    }
-    let offline = report.rooms.iter().flat_map(|room| {
-        let offline = room.speakers.iter().filter(|speaker| !speaker.online);
-        offline.map(|speaker| offline_speaker(&room.name, &speaker.id, room.online))
-    });
-    let timetable = &report.timetable;
-    let clock = (timetable.rules > 0 && !timetable.clock.trusted).then(untrusted_clock);
-    let now = Clock::new().wall_before(0);
-    let conditions = offline.chain(clock);
-    report.problems = conditions.map(|one| Problem::new(&one, now)).collect();
-    report
 }
 
 fn offline_speaker(room: &str, id: &str, has_other_speaker: bool) -> Condition {

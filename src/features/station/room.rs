@@ -14,7 +14,7 @@ use lanradio_core::station::Node;
 use lanradio_sys::host;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::{LegacyRoom, Playback, Presence};
+use lanradio_wire::site::{Playback, Presence};
 
 /// The settings that were last applied to the node and its speaker.
 #[derive(Default)]
@@ -114,10 +114,10 @@ pub(crate) fn volume_edit(call: &StationCall, node: &Node, site: &Site) -> Optio
     }
 }
 
-/// The address of the leader that the node follows, unless that is of a release without sites, or behind a bridge.
+/// The address of the leader that the node follows, unless that is behind a bridge.
 pub(crate) fn leader_in_site(node: &Node) -> Option<SocketAddr> {
     let (id, addr) = node.leader()?;
-    (id.is_current() && id != node.config().node && !node.is_behind_bridge()).then_some(addr)
+    (id != node.config().node && !node.is_behind_bridge()).then_some(addr)
 }
 
 /// What the node's station is doing.
@@ -154,28 +154,4 @@ pub(crate) fn has_tuned_room(site: &Site) -> bool {
     };
     let mut nodes = site.neighbours().map(|node| &node.presence).chain([own]);
     nodes.any(|node| node.speaker.is_some() && node.station.as_deref().is_some_and(is_here))
-}
-
-/// The listeners of older releases in this node's station. Of the nodes of the current release, only the one with the lowest id reports
-/// them.
-pub(crate) fn legacy_rooms(node: &Node) -> Vec<LegacyRoom> {
-    let peers = || node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
-    if peers().any(|(id, _)| id.is_current() && id < node.config().node) {
-        return Vec::new();
-    }
-    // Release 0.1.0 reports no volume, so its listeners are known only by not sending.
-    let sends = |id| {
-        node.plan()
-            .queue()
-            .encoded()
-            .any(|entry| entry.is_encoded_by(id))
-    };
-    peers()
-        .filter(|(id, peer)| !id.is_current() && (peer.volume.is_some() || !sends(*id)))
-        .map(|(node, peer)| LegacyRoom {
-            node,
-            name: peer.name.clone(),
-            volume: peer.volume,
-        })
-        .collect()
 }

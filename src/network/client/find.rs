@@ -94,14 +94,12 @@ pub(crate) fn find_nodes(transport: &mut Transport) -> Vec<SocketAddr> {
     // A host cannot answer everything, and the node that started it is about to reply too.
     let is_enough = |_, beacon: &Beacon| beacon.presence.http_port != 0 && !beacon.presence.is_host;
     let mut nodes = Vec::from_iter(find_beacons(transport, MAX_QUERIES, is_enough));
-    // A node on this computer trusts its clients, and release 0.1.2 has no version and no list of problems. A speaker is less
-    // likely to exit than `add`.
+    // A node on this computer trusts its clients. A speaker is less likely to exit than `add`.
     nodes.sort_by_key(|(at, beacon)| {
         Reverse((
             !beacon.presence.is_host,
             beacon.age_ms >= SETTLED_MS,
             at.ip() == own,
-            !beacon.presence.version.is_empty(),
             beacon.presence.speaker.is_some(),
             beacon.age_ms,
         ))

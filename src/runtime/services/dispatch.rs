@@ -9,7 +9,6 @@ use crate::api::request::Call;
 use crate::features::announce::request::ClipCall;
 use crate::features::library::request::{PickCall, WithdrawalCall};
 use crate::features::site::access;
-use crate::features::site::forwarder::leader_lacks_interludes;
 use crate::features::site::request::{ForwardCall, SiteCall};
 use crate::features::station::music_source::wishes;
 use crate::features::station::request::{StationCall, VolumePlan};
@@ -43,16 +42,11 @@ impl<P: Platform> Services<P> {
             .push_back(Output::AdmitsGuests(control != Control::Key));
     }
 
-    pub(super) fn handle_pick_call(&mut self, mut call: PickCall) {
+    pub(super) fn handle_pick_call(&mut self, call: PickCall) {
         if self.tuner.is_off() {
             return call.refuse(RequestError::RoomIsOff);
         }
         let now = self.now();
-        if let PickCall::Enqueue(call) = &mut call
-            && leader_lacks_interludes(&self.site, &self.transport.directory)
-        {
-            call.request.drop_interlude();
-        }
         self.unused_stations.handle_use(&self.site, now);
         self.picks
             .handle_call(call, &mut self.participant, &self.site, now);
@@ -193,10 +187,8 @@ impl<P: Platform> Services<P> {
 
     fn handle_forward_call(&mut self, call: ForwardCall) {
         let own = (!self.tuner.is_moving()).then(|| self.transport.system.local_addr());
-        let catalog = self.library.handle().catalog();
         let directory = &self.transport.directory;
-        self.forwarder
-            .handle_call(call, &self.site, directory, &catalog, own);
+        self.forwarder.handle_call(call, &self.site, directory, own);
     }
 
     fn handle_withdrawal_call(&mut self, call: WithdrawalCall) {

@@ -355,7 +355,6 @@ impl<P: Platform> Services<P> {
             } else {
                 room::playback(node)
             },
-            legacy: room::legacy_rooms(node),
             library: self.library.digest(),
             is_host: self.config.site.is_host,
             clock: self.timetable.clock_offer(),

@@ -93,7 +93,7 @@ impl Audience {
         self.is_named && speakers.any(|speaker| !speaker.is_online())
     }
 
-    /// A warning for each speaker that is offline, runs an earlier release, is muted, or has failed according to `receipts`.
+    /// A warning for each speaker that is offline, is muted, or has failed according to `receipts`.
     pub fn warnings(&self, receipts: &[Receipt]) -> Vec<String> {
         let speakers = self
             .rooms
@@ -145,11 +145,6 @@ fn receipt<'a>(speaker: &SpeakerView, receipts: &'a [Receipt]) -> Option<&'a Rec
 }
 
 fn trouble(speaker: &SpeakerView, receipts: &[Receipt]) -> Option<&'static str> {
-    if speaker.is_legacy() {
-        return Some(
-            "runs an earlier release, which cannot play announcements to chosen rooms; update lanradio there",
-        );
-    }
     if !speaker.is_online() {
         return Some("is offline and misses the announcement");
     }
@@ -205,11 +200,8 @@ mod tests {
             station: (name != "Off").then(String::new),
             home: None,
             is_away: false,
-            kind: match name {
-                "Old" => Kind::Legacy { has_volume: true },
-                _ => Kind::Resident,
-            },
-            node: (!["Old", "Down"].contains(&name)).then_some(Running {
+            kind: Kind::Resident,
+            node: (name != "Down").then_some(Running {
                 process: NodeId(id),
                 addr: None,
                 http_port: 0,
@@ -218,7 +210,7 @@ mod tests {
     }
 
     fn audience(names: &[&str]) -> Result<Audience, Refusal> {
-        let singles = ["Off", "Old", "Down", "host", "host"].into_iter().zip(3..);
+        let singles = ["Off", "Down", "host", "host"].into_iter().zip(3..);
         let rooms = singles.map(|(name, id)| vec![speaker(name, id)]);
         let rooms = [vec![speaker("Pair", 1), speaker("Pair", 2)]]
             .into_iter()
@@ -247,7 +239,7 @@ mod tests {
             let peers = audience(names).unwrap().peers();
             peers.iter().map(|peer| peer.process.0).collect()
         };
-        assert_eq!(ids(&[]), [1, 2, 6, 7]);
+        assert_eq!(ids(&[]), [1, 2, 5, 6]);
         assert_eq!(ids(&["off", "Pair", "pair", "Down"]), [3, 1, 2]);
     }
 
@@ -255,7 +247,7 @@ mod tests {
     fn only_an_offline_speaker_that_is_named_is_lacking() {
         let lacks = |names| audience(names).unwrap().lacks_named_speaker();
         assert!(lacks(&["Pair", "Down"]));
-        assert!(!lacks(&["Pair", "Old", "Off"]));
+        assert!(!lacks(&["Pair", "Off"]));
         assert!(!lacks(&[]));
     }
 
@@ -282,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn warnings_name_offline_legacy_and_silent_speakers() {
+    fn warnings_name_offline_and_silent_speakers() {
         let silent = Receipt {
             outcome: None,
             ..played(2)
@@ -290,7 +282,6 @@ mod tests {
         let warnings = audience(&[]).unwrap().warnings(&[played(1), silent]);
         let expected = [
             "Pair (speaker 0000000000000002) does not answer",
-            "Old runs an earlier release",
             "Down is offline",
         ];
         assert_eq!(warnings.len(), expected.len());

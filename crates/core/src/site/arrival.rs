@@ -1,7 +1,6 @@
 //! A resident's check, when it is new in a site, of whether it replaces a speaker that is offline.
 //!
-//! A rename or an import decides that itself. This covers a speaker that arrives with its name: from `--name`, from a set-up on a desk, or
-//! from an edit at a node of an earlier release.
+//! A rename or an import decides that itself. This covers a speaker that arrives with its name: from `--name`, or from a set-up on a desk.
 
 use super::schema::{MUTED, VOLUME};
 use super::{SETTLES_AFTER, Site, edits};

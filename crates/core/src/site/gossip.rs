@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{Destination, Output, Replacement, Site, membership};
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Beacon, Body, Field, Key, MAX_LEGACY_ROOMS, Route, SpeakerId};
+use lanradio_wire::site::{Beacon, Body, Field, Key, Route, SpeakerId};
 use lanradio_wire::time::Instant;
 
 /// All nodes hear a group beacon at once, so each waits a random time before it compares documents with the sender. The longest wait is
@@ -52,10 +52,6 @@ impl Site {
                     .extend(response.map(|body| Output::ToNode(from, body)));
             }
             Body::Fields(fields) => self.handle_fields(from, process, fields),
-            Body::Legacy(rooms) => {
-                self.neighbours.handle_legacy(process, rooms, self.now);
-                self.revision += 1;
-            }
             Body::Resume(_) | Body::Clip(_) | Body::Time(_) => {}
         }
         Ok(())
@@ -91,7 +87,6 @@ impl Site {
             let searches = due.searches;
             self.outputs.push_back(Output::ToGroup { body, searches });
             self.send_direct_beacons();
-            self.report_legacy(Destination::All);
         }
         for addr in self.pending.poll_asks(&self.neighbours, self.now) {
             let beacon = self.beacon(Route::Direct, true);
@@ -212,19 +207,12 @@ impl Site {
             beacon.presence.rooms_digest = self.settled_rooms_digest();
         }
         self.send(Destination::Node(to), Body::Beacon(beacon));
-        self.report_legacy(Destination::Node(to));
     }
 
     fn send_direct_beacons(&mut self) {
         for (addr, route) in self.neighbours.direct(self.now).collect::<Vec<_>>() {
             let beacon = self.beacon(route, false);
             self.send(Destination::Node(addr), Body::Beacon(beacon));
-        }
-    }
-
-    fn report_legacy(&mut self, to: Destination) {
-        for rooms in self.activity.legacy.clone().chunks(MAX_LEGACY_ROOMS) {
-            self.send(to, Body::Legacy(rooms.to_vec()));
         }
     }
 

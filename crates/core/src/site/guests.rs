@@ -11,7 +11,7 @@ const DEFAULT_WISH_LIMIT: u16 = 3;
 pub struct Guests {
     /// Clients that are not staff can only search for songs and request them.
     pub is_on: bool,
-    /// They can also upload songs. That holds unless somebody has forbidden it, because release 0.1.2 always allows it.
+    /// They can also upload songs. That holds unless somebody has forbidden it.
     pub may_upload: bool,
     /// How many requests of one guest can wait in a queue.
     pub wish_limit: u16,

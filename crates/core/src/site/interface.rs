@@ -9,7 +9,7 @@ use super::schema::{Flags, Settings};
 use super::speaker::SpeakerConfig;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::ClockOffer;
-use lanradio_wire::site::{Body, Fault, LegacyRoom, Playback};
+use lanradio_wire::site::{Body, Fault, Playback};
 
 /// The initial configuration of a node's part of the site.
 #[derive(Clone, Debug)]
@@ -37,8 +37,6 @@ pub struct Activity {
     pub picked: String,
     /// What that station is doing.
     pub playback: Playback,
-    /// The station's listeners that run the earlier release, if this node reports them.
-    pub legacy: Vec<LegacyRoom>,
     /// See [`Presence::library`](lanradio_wire::site::Presence::library).
     pub library: u64,
     /// See `Presence::is_host`.

@@ -392,13 +392,7 @@ impl Site {
             )
         });
         let here = (running(self.process, None, &self.presence), &self.presence);
-        let station = self.presence.station.as_deref().unwrap_or_default();
-        let legacy = self.activity.legacy.iter().map(|room| (room, station));
-        View::new(
-            &self.document,
-            &others.chain([here]).collect::<Vec<_>>(),
-            self.neighbours.legacy().chain(legacy),
-        )
+        View::new(&self.document, &others.chain([here]).collect::<Vec<_>>())
     }
 
     /// Merges fields into the document, and returns whether any of them changed it.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::station::roster::MAX_NODES;
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Beacon, LegacyRoom, Presence, Route, Storage};
+use lanradio_wire::site::{Beacon, Presence, Route, Storage};
 use lanradio_wire::time::Instant;
 
 /// The interval between a node's beacons in a small site.
@@ -61,21 +61,12 @@ pub(super) struct Heard {
     pub(super) wants_direct: bool,
 }
 
-/// The neighbour table. It also lists the listeners that run the earlier release, which neighbours report on their behalf.
+/// The neighbour table.
 #[derive(Debug, Default)]
 pub(super) struct Neighbours {
     nodes: BTreeMap<NodeId, Neighbour>,
-    legacy: BTreeMap<NodeId, LegacyListener>,
     /// The nodes that have just said goodbye, and until when their beacons are ignored.
     departed: BTreeMap<NodeId, Instant>,
-}
-
-/// A listener that runs the earlier release, and so sends no beacons.
-#[derive(Debug)]
-struct LegacyListener {
-    room: LegacyRoom,
-    station: String,
-    expires_at: Instant,
 }
 
 impl Neighbours {
@@ -144,25 +135,6 @@ impl Neighbours {
         }
     }
 
-    /// Records the listeners of the earlier release in the station of `process`.
-    pub(super) fn handle_legacy(&mut self, process: NodeId, rooms: Vec<LegacyRoom>, now: Instant) {
-        let Some(reporter) = self.nodes.get(&process) else {
-            return;
-        };
-        let station = reporter.presence.station.clone().unwrap_or_default();
-        let expires_at = now + 2 * reporter.interval + SLACK;
-        for room in rooms {
-            if self.legacy.len() < MAX_NODES || self.legacy.contains_key(&room.node) {
-                let listener = LegacyListener {
-                    room,
-                    station: station.clone(),
-                    expires_at,
-                };
-                self.legacy.insert(listener.room.node, listener);
-            }
-        }
-    }
-
     /// Forgets a node that has said goodbye.
     pub(super) fn remove(&mut self, process: NodeId, now: Instant) {
         self.nodes.remove(&process);
@@ -174,10 +146,9 @@ impl Neighbours {
     /// Forgets the nodes that have fallen silent. Returns whether there were any.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
         self.departed.retain(|_, until| now < *until);
-        let before = self.nodes.len() + self.legacy.len();
+        let before = self.nodes.len();
         self.nodes.retain(|_, node| now < node.expires_at);
-        self.legacy.retain(|_, listener| now < listener.expires_at);
-        before != self.nodes.len() + self.legacy.len()
+        before != self.nodes.len()
     }
 
     /// The interval between this node's beacons.
@@ -207,13 +178,6 @@ impl Neighbours {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Neighbour> + Clone {
         self.nodes.values()
-    }
-
-    /// The listeners of the earlier release, each with its station.
-    pub(super) fn legacy(&self) -> impl Iterator<Item = (&LegacyRoom, &str)> {
-        self.legacy
-            .values()
-            .map(|listener| (&listener.room, listener.station.as_str()))
     }
 }
 

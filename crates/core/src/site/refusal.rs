@@ -26,8 +26,8 @@ pub enum Refusal {
         "{0} is tied to its station, by --station or because it sends; run lanradio listen there without that flag or setting"
     )]
     Tied(String),
-    #[error("{0} runs an older lanradio, which cannot be changed from here; update that computer")]
-    Legacy(String),
+    #[error("{0} runs an older lanradio, which does not have that setting; update that computer")]
+    Outdated(String),
     #[error("{0} is online; stop lanradio there first, or silence it with lanradio tune")]
     Online(String),
     #[error("there is no station named {0}; see lanradio rooms")]

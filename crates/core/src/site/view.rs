@@ -9,10 +9,8 @@ use super::room_settings::{InBeacon, RoomSetting, RoomValues};
 use super::schema::{self, RoomTunings, Row, Tuning, WayBack};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::room::{MAX_VOLUME, Volume};
-use lanradio_wire::site::{
-    Cause, Channel, Fixed, LegacyRoom, Playback, Presence, Speaker, SpeakerId, Value,
-};
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::{Cause, Playback, Presence, Speaker, SpeakerId, Value};
 
 /// The shortest prefix that may stand for an id.
 const SHORT_ID: usize = 4;
@@ -62,9 +60,9 @@ pub struct SpeakerView {
     pub is_away: bool,
     /// What kind of node it is.
     pub kind: Kind,
-    /// Its running node; `None` if it is offline or runs an earlier release.
+    /// Its running node; `None` if it is offline.
     pub node: Option<Running>,
-    /// Its version of lanradio; `None` if it is offline or does not report one.
+    /// Its version of lanradio; `None` if it is offline.
     pub version: Option<String>,
     /// It reports that its sound device is missing or broken.
     pub lacks_device: bool,
@@ -79,11 +77,6 @@ pub enum Kind {
     Resident,
     /// It is listed while it runs.
     Visitor,
-    /// It runs an earlier release, and knows nothing of the site. Release 0.1.0 does not report its volume.
-    Legacy {
-        /// Its volume is known.
-        has_volume: bool,
-    },
 }
 
 /// A running node.
@@ -110,19 +103,13 @@ pub struct Station {
 
 impl View {
     /// Builds the view from the document and the running `nodes`. If two nodes have the same speaker, the later one counts.
-    pub(super) fn new<'a>(
-        document: &Document,
-        nodes: &[(Running, &Presence)],
-        legacy: impl Iterator<Item = (&'a LegacyRoom, &'a str)>,
-    ) -> View {
+    pub(super) fn new(document: &Document, nodes: &[(Running, &Presence)]) -> View {
         let tunings = RoomTunings::of(document);
         let offline = Row::residents(document).map(|row| SpeakerView::offline(&row, &tunings));
-        let legacy = legacy.map(|(room, station)| SpeakerView::legacy(room, station));
         let running = nodes.iter().filter_map(|(node, presence)| {
             SpeakerView::running(*node, presence, document, &tunings)
         });
         let speakers: BTreeMap<SpeakerId, SpeakerView> = offline
-            .chain(legacy)
             .chain(running)
             .map(|speaker| (speaker.info.id, speaker))
             .collect();
@@ -229,12 +216,7 @@ impl Room {
 impl SpeakerView {
     /// Whether it is running.
     pub fn is_online(&self) -> bool {
-        self.node.is_some() || self.is_legacy()
-    }
-
-    /// Whether it runs an earlier release.
-    pub fn is_legacy(&self) -> bool {
-        matches!(self.kind, Kind::Legacy { .. })
+        self.node.is_some()
     }
 
     /// Whether it is tuned to this station.
@@ -301,7 +283,7 @@ impl SpeakerView {
                 Kind::Visitor
             },
             node: Some(node),
-            version: Some(presence.version.clone()).filter(|version| !version.is_empty()),
+            version: Some(presence.version.clone()),
             lacks_device: presence
                 .faults
                 .iter()
@@ -351,41 +333,6 @@ impl SpeakerView {
             (None, Some(Tuning::Automatic) | None) => {}
         }
         self
-    }
-
-    fn legacy(room: &LegacyRoom, station: &str) -> SpeakerView {
-        let speaker = Speaker {
-            id: SpeakerId(room.node.0),
-            is_id_doubtful: false,
-            is_named: false,
-            volume: room.volume.unwrap_or(FULL_VOLUME),
-            max_volume: MAX_VOLUME,
-            delay_us: 0,
-            channel: Channel::Stereo,
-            fixed: Fixed {
-                name: true,
-                station: true,
-                delay: true,
-                channel: true,
-            },
-        };
-        let (values, fixed) = room_values(|setting| setting.read(&speaker, &[]));
-        SpeakerView {
-            name: room.name.clone(),
-            info: speaker,
-            values,
-            fixed,
-            station: Some(station.into()),
-            home: Some(station.into()),
-            is_away: false,
-            kind: Kind::Legacy {
-                has_volume: room.volume.is_some(),
-            },
-            node: None,
-            version: None,
-            lacks_device: false,
-            replaces: Vec::new(),
-        }
     }
 }
 

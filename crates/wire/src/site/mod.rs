@@ -21,8 +21,8 @@ pub use fault::{ALL_SONGS, AT_THE_DEVICE, Cause, Fault, IN_MEMORY, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
-    Channel, Fixed, LegacyRoom, MAX_DELAY_US, MAX_SETTINGS_BYTES, NumberedSetting, Playback,
-    Presence, Speaker, SpeakerId, is_name,
+    Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NumberedSetting, Playback, Presence, Speaker,
+    SpeakerId, is_name,
 };
 
 /// The first bytes of every datagram. Nodes of the earlier release ignore such a datagram as a malformed notice.
@@ -31,8 +31,6 @@ const MAGIC: &[u8] = b"Slr";
 const QUERY_BYTES: usize = 160;
 /// The number of buckets into which the document is divided for comparison.
 pub const BUCKETS: usize = 64;
-/// The maximum number of listeners in one [`Body::Legacy`].
-pub const MAX_LEGACY_ROOMS: usize = 12;
 
 /// Distinguishes the sites that share a directory. Nodes with the same `--group` form one site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,8 +73,6 @@ pub enum Body {
     },
     /// Fields to merge.
     Fields(Vec<(Key, Field)>),
-    /// Listeners of an earlier release in the sender's station, which send no beacons of their own.
-    Legacy(Vec<LegacyRoom>),
     /// Agreement on what to resume after a power cut.
     Resume(resume::Message),
     /// An announcement to chosen rooms.
@@ -156,9 +152,6 @@ impl Packet {
             Body::Goodbye => true,
             Body::Summary { sums, .. } => sums.len() == BUCKETS,
             Body::Fields(fields) => fields.iter().all(|(key, field)| field.fits(key)),
-            Body::Legacy(rooms) => {
-                rooms.len() <= MAX_LEGACY_ROOMS && rooms.iter().all(LegacyRoom::is_valid)
-            }
             Body::Resume(message) => message.is_valid(),
             Body::Clip(message) => message.is_valid(),
             Body::Time(message) => message.is_valid(),

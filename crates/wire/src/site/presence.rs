@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::time::ClockOffer;
 use super::{Fault, Identity, MAX_FAULTS, Value};
+use crate::appended;
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
-use crate::{NodeId, appended};
 
 /// The largest delay of a speaker, in either direction.
 pub const MAX_DELAY_US: i64 = 5_000_000;
@@ -134,17 +134,6 @@ pub enum Channel {
     Right,
 }
 
-/// A listener of an earlier release.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LegacyRoom {
-    /// Its id in its station.
-    pub node: NodeId,
-    /// Its name.
-    pub name: String,
-    /// Its volume; `None` for release 0.1.0, which does not report it.
-    pub volume: Option<Volume>,
-}
-
 /// Whether `text` is short enough to name a node or a station.
 pub fn is_name(text: &str) -> bool {
     text.len() <= MAX_NAME_BYTES
@@ -164,15 +153,6 @@ impl Presence {
             && self.faults.len() <= MAX_FAULTS
             && self.faults.iter().all(|fault| is_name(&fault.subject))
             && postcard::to_slice(&self.settings, &mut [0; MAX_SETTINGS_BYTES]).is_ok()
-    }
-}
-
-impl LegacyRoom {
-    pub(super) fn is_valid(&self) -> bool {
-        is_name(&self.name)
-            && self
-                .volume
-                .is_none_or(|volume| volume.percent <= MAX_VOLUME)
     }
 }
 

@@ -8,8 +8,7 @@ pub(crate) mod table;
 use serde_json::json;
 
 use super::commands::table::table;
-use super::problems::with_evident_problems;
-use super::report::{Report, Room, Speaker};
+use super::report::Report;
 use super::routes::SITE;
 use super::routes::room_settings::SetRoomSetting;
 use super::routes::rooms::Tune;
@@ -21,7 +20,6 @@ use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::network::client::ClientError;
 use crate::network::client::CommandClient;
-use crate::reporting::monitor::status::{STATUS, StatusQuery};
 use confirmation::Confirm;
 use lanradio_core::site::OFF;
 use lanradio_sys::terminal::sanitize;
@@ -45,15 +43,12 @@ pub(crate) fn rooms(
 ) -> Result<(String, Result<(), AppError>), AppError> {
     let known = fetch(client)?;
     let has_answer = known.is_some();
-    let mut report = known.unwrap_or_default();
-    if !has_answer || report.has_only_legacy_nodes(client.station()) {
-        report.rooms.extend(legacy_rooms(client)?);
-    }
-    if !has_answer && report.rooms.is_empty() && !client.transport.site.strangers.is_empty() {
+    let report = known.unwrap_or_default();
+    if !has_answer && !client.transport.site.strangers.is_empty() {
         return Err(client.no_node().into());
     }
     warn_of_strangers(client);
-    if !has_answer && report.rooms.is_empty() {
+    if !has_answer {
         let interface = client.transport.interface().to_owned();
         client.note(&format!(
             "no lanradio answers on {interface} (see --interface)"
@@ -179,14 +174,13 @@ pub(crate) fn set(
 pub(crate) fn fetch(client: &mut CommandClient<'_>) -> Result<Option<Report>, AppError> {
     match client.ask_site(SITE, &()) {
         Err(ClientError::NoNode(_)) => Ok(None),
-        response => Ok(Some(with_evident_problems(response?.parse()?))),
+        response => Ok(Some(response?.parse()?)),
     }
 }
 
 /// The site, if a node reports it promptly.
 pub(crate) fn try_fetch(client: &mut CommandClient<'_>) -> Option<Report> {
-    let report = client.call(SITE.within(Timeout::Optional), &()).ok()?;
-    Some(with_evident_problems(report))
+    client.call(SITE.within(Timeout::Optional), &()).ok()
 }
 
 /// Warns if no computer has stored an edit on its disk.
@@ -203,42 +197,6 @@ pub(crate) fn warn_unless_applied(done: Done, console: &mut dyn Console) {
             "a room has not confirmed the change; a resident room applies it when it is back",
         );
     }
-}
-
-/// The rooms of a station in which all nodes run an earlier release.
-fn legacy_rooms(client: &mut CommandClient<'_>) -> Result<Vec<Room>, AppError> {
-    let status = match client.ask_leader(STATUS, &StatusQuery { limit: Some(0) }) {
-        Ok(Some(response)) => response.parse()?,
-        Ok(None) | Err(ClientError::Other(AppError::NoStation { .. })) => return Ok(Vec::new()),
-        Err(error) => return Err(error.into()),
-    };
-    let listeners = status
-        .nodes
-        .into_iter()
-        .filter(|node| node.volume_percent.is_some() || node.health.listens == Some(true));
-    let rooms = listeners.map(|node| {
-        let volume_percent = node.volume_percent;
-        let muted = node.muted == Some(true);
-        let speaker = Speaker {
-            id: node.id.clone(),
-            online: true,
-            outdated: true,
-            volume_percent,
-            muted,
-            ..Speaker::default()
-        };
-        Room {
-            id: node.id,
-            name: sanitize(&node.name),
-            online: true,
-            station: client.station().map(Into::into),
-            volume_percent,
-            muted,
-            speakers: vec![speaker],
-            ..Room::default()
-        }
-    });
-    Ok(rooms.collect())
 }
 
 fn warn_of_strangers(client: &mut CommandClient<'_>) {

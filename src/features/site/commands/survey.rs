@@ -2,11 +2,8 @@
 //!
 //! An empty list of problems means that all is well only if a node has sent it, so a survey records how its list came about.
 
-use serde_json::Value;
-
 use crate::api::endpoint::Timeout;
 use crate::base::error::AppError;
-use crate::features::site::problems::with_evident_problems;
 use crate::features::site::report::Report;
 use crate::features::site::routes::SITE;
 use crate::network::client::{ClientError, CommandClient};
@@ -24,8 +21,6 @@ pub(crate) enum List {
     Received,
     /// No node of a site was found.
     NoNode,
-    /// The node runs release 0.1.2, which keeps no list. The report has only the problems that are evident from it.
-    Outdated,
     /// The request has failed, for this reason.
     Failed(String),
 }
@@ -42,29 +37,13 @@ impl Survey {
     }
 
     fn parse(body: &[u8]) -> serde_json::Result<Survey> {
-        let json: Value = serde_json::from_slice(body)?;
-        let list = match json.get("problems") {
-            Some(_) => List::Received,
-            None => List::Outdated,
-        };
-        let report = with_evident_problems(serde_json::from_value(json)?);
+        let report = serde_json::from_slice(body)?;
+        let list = List::Received;
         Ok(Survey { report, list })
     }
 
     fn empty(list: List) -> Survey {
         let report = Report::default();
         Survey { report, list }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn report_without_the_field_has_no_list() {
-        let list = |body: &str| Survey::parse(body.as_bytes()).unwrap().list;
-        assert_eq!(list(r#"{"rooms": [], "problems": []}"#), List::Received);
-        assert_eq!(list(r#"{"rooms": []}"#), List::Outdated);
     }
 }

@@ -68,10 +68,9 @@ fn row(room: &Room, speaker: &Speaker) -> Row {
         (false, Some(percent)) => format!("{percent} %"),
         (false, None) => "?".into(),
     };
-    let state = match (speaker.address, speaker.outdated) {
-        (_, true) => "older release".into(),
-        (Some(address), _) => format!("online at {address}"),
-        (None, _) => "offline".into(),
+    let state = match speaker.address {
+        Some(address) => format!("online at {address}"),
+        None => "offline".into(),
     };
     let station = if room.off {
         "off"

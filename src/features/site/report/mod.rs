@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::settings::SettingFields;
 use crate::api::endpoint::UNNAMED;
 use crate::api::page_url;
-use crate::base::version::EARLY_RELEASES;
 use crate::reporting::monitor::problem::Problem;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
 use lanradio_core::site::{self, Document, Kind, Site, SpeakerView, View};
@@ -128,7 +127,7 @@ pub struct Room {
     pub returns_at: Option<String>,
     /// Whether `lanradio tune` can move it.
     pub movable: bool,
-    /// Its volume; `None` for a room that runs release 0.1.0.
+    /// Its volume.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
@@ -147,15 +146,15 @@ pub struct Speaker {
     pub online: bool,
     /// Whether it is resident, and so stays listed while it is offline.
     pub resident: bool,
-    /// Whether it runs an earlier release, which does not support sites.
+    /// Always false. A computer with another protocol is not listed as a speaker, but as the problem `other_protocol`.
     pub outdated: bool,
     /// Its version of lanradio; `None` while it is offline.
     pub version: Option<String>,
-    /// The address of its computer; `None` if it is offline or outdated.
+    /// The address of its computer; `None` if it is offline.
     pub address: Option<IpAddr>,
-    /// The web page and API of its computer; `None` if it is offline or outdated, or other computers cannot reach it.
+    /// The web page and API of its computer; `None` if it is offline, or other computers cannot reach it.
     pub page: Option<String>,
-    /// Its volume; `None` if it runs release 0.1.0.
+    /// Its volume.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
@@ -205,7 +204,7 @@ impl Report {
         (page, own_station): (SocketAddr, Option<&str>),
         key: bool,
     ) -> Report {
-        // A station of legacy nodes is known only from its listing.
+        // A station's listing may arrive before the beacons of its nodes.
         let listed = directory
             .names()
             .into_iter()
@@ -314,20 +313,6 @@ impl Report {
         let is_used = rooms.clone().any(|room| room.is_on(Some(station)));
         rooms.find(|room| !is_used && is_same_name(&room.name, station))
     }
-
-    /// Whether this station is on air with only nodes of earlier releases, so that no node of the site knows its rooms.
-    pub(crate) fn has_only_legacy_nodes(&self, station: Option<&str>) -> bool {
-        let is_wanted = |known: &&Station| {
-            let name = known.name.as_deref().unwrap_or_default();
-            is_same_name(name, station.unwrap_or_default())
-        };
-        let mut listed = self.stations.iter().filter(is_wanted);
-        listed.any(|known| known.on_air && known.page.is_none())
-            && !self
-                .rooms
-                .iter()
-                .any(|room| room.online && room.is_on(station))
-    }
 }
 
 impl Room {
@@ -365,7 +350,7 @@ impl Room {
                 .speakers
                 .iter()
                 .all(|speaker| !speaker.info.fixed.station),
-            volume_percent: percent(main),
+            volume_percent: Some(main.info.volume.percent),
             muted: main.info.volume.is_muted,
             speakers: room
                 .speakers
@@ -390,13 +375,11 @@ impl Speaker {
             id: info.id.to_string(),
             online: speaker.is_online(),
             resident: speaker.kind == Kind::Resident,
-            outdated: speaker.is_legacy(),
-            version: speaker
-                .is_online()
-                .then(|| sanitize(speaker.version.as_deref().unwrap_or(EARLY_RELEASES))),
+            outdated: false,
+            version: speaker.version.as_deref().map(sanitize),
             address: speaker.node.map(|node| node.addr.unwrap_or(own_page).ip()),
             page: speaker.node.and_then(|node| page_of(node, own_page)),
-            volume_percent: percent(speaker),
+            volume_percent: Some(info.volume.percent),
             muted: info.volume.is_muted,
             max_volume_percent: info.max_volume,
             settings: SettingFields(speaker.values.clone()),
@@ -458,8 +441,4 @@ fn page_of(node: site::Running, own_page: SocketAddr) -> Option<String> {
 
 fn named(station: &str) -> Option<String> {
     (!station.is_empty()).then(|| sanitize(station))
-}
-
-fn percent(speaker: &SpeakerView) -> Option<u16> {
-    (speaker.kind != Kind::Legacy { has_volume: false }).then_some(speaker.info.volume.percent)
 }

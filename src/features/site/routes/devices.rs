@@ -3,7 +3,6 @@
 use axum::extract::Query;
 use serde::{Deserialize, Serialize};
 
-use crate::api::code::ErrorCode;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::client::RouteClient;
@@ -36,7 +35,7 @@ pub(super) async fn check_choice(client: &RouteClient, room: &str, id: &str) -> 
     match client.call(GetDevices(room.into())).await {
         Ok(devices) => check(&devices, room, id),
         // The default needs no list, so a speaker can be reset while it is offline.
-        Err(error) if id == DEFAULT_DEVICE && error.code() != ErrorCode::OutdatedNode => Ok(()),
+        Err(_) if id == DEFAULT_DEVICE => Ok(()),
         Err(error) => Err(error),
     }
 }

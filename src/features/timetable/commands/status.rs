@@ -152,7 +152,7 @@ fn known_problems(survey: &Survey, predates_sites: bool) -> Option<&[Problem]> {
     let is_complete = match survey.list {
         List::Received => true,
         List::NoNode => predates_sites,
-        List::Outdated | List::Failed(_) => false,
+        List::Failed(_) => false,
     };
     (is_complete || !problems.is_empty()).then_some(problems)
 }
@@ -212,7 +212,6 @@ mod tests {
             (List::Received, false, true),
             (List::NoNode, true, true),
             (List::NoNode, false, false),
-            (List::Outdated, false, false),
             (List::Failed("timed out".into()), true, false),
         ] {
             let report = Report::default();

@@ -44,7 +44,7 @@ impl Editor<'_> {
         mut values: Vec<(Key, Value)>,
         site: Option<Identity>,
     ) -> Result<(), Refusal> {
-        // Release 0.1.2 exports these even when they no longer count, and a new stamp would revive them.
+        // A backup from release 0.1.2 has these even when they no longer count, and a new stamp would revive them.
         values.retain(|(key, _)| !schema::depends_on_stamp(key));
         let addresses: Vec<_> = values
             .extract_if(.., |(key, _)| key.table == ADDRESSES)
@@ -77,7 +77,7 @@ impl Editor<'_> {
                 .cloned()
                 .map(|(key, value)| (key, Some(value))),
         );
-        self.succeed_backup(&values)?;
+        self.succeed_backup(&values);
         if let Some(site) = site {
             self.effect
                 .changes

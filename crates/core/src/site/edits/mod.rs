@@ -161,7 +161,7 @@ impl<'a> Editor<'a> {
             .iter()
             .flat_map(|room| &room.speakers)
         {
-            self.set(speaker, self.volume_columns(speaker, change))?;
+            self.set(speaker, self.volume_columns(speaker, change));
         }
         Ok(())
     }
@@ -201,7 +201,7 @@ impl<'a> Editor<'a> {
                 let weight = Weight::from_number(command.number).map(|weight| number(weight.0));
                 columns.push((schema::WEIGHT, weight));
             }
-            self.set(speaker, columns)?;
+            self.set(speaker, columns);
         }
         Ok(())
     }
@@ -232,7 +232,7 @@ impl<'a> Editor<'a> {
             others.find(|other| other.info.is_named && is_same_name(&other.name, name))
         });
         let speakers = self.view.find(room)?;
-        self.keep_station(self.view.find_room(room)?, &speakers)?;
+        self.keep_station(self.view.find_room(room)?, &speakers);
         let is_single = speakers.len() == 1;
         for speaker in speakers {
             check_free(speaker, speaker.info.fixed.name, "--name")?;
@@ -248,7 +248,8 @@ impl<'a> Editor<'a> {
                     .and_then(|name| self.predecessor(speaker, name))
             {
                 columns.extend(self.without_own_settings(speaker, self.inheritance(old)));
-                return self.succeed(speaker, old, columns);
+                self.succeed(speaker, old, columns);
+                return Ok(());
             }
             // The speaker takes the station of the room that it joins. Otherwise it keeps that of its old room.
             let station = self.chosen_station(joined.unwrap_or(speaker));
@@ -256,7 +257,7 @@ impl<'a> Editor<'a> {
             if joins || !speaker.info.fixed.station && !self.has_station(speaker, &station) {
                 columns.extend(station.columns());
             }
-            self.set(speaker, columns)?;
+            self.set(speaker, columns);
         }
         Ok(())
     }
@@ -283,10 +284,10 @@ impl<'a> Editor<'a> {
         }
         for speaker in speakers {
             if speaker.lacks(setting) {
-                return Err(Refusal::Legacy(speaker.name.clone()));
+                return Err(Refusal::Outdated(speaker.name.clone()));
             }
             check_free(speaker, speaker.fixed.get(setting).is_some(), setting.flag)?;
-            self.set(speaker, [(setting.column, Some(value.clone()))])?;
+            self.set(speaker, [(setting.column, Some(value.clone()))]);
         }
         Ok(())
     }
@@ -311,7 +312,7 @@ impl<'a> Editor<'a> {
             [_] => {}
         }
         if let Ok(room) = self.view.find_room(room) {
-            self.keep_station(room, &offline)?;
+            self.keep_station(room, &offline);
         }
         for speaker in offline {
             self.effect.changes.extend(self.row(speaker).clear());
@@ -344,10 +345,7 @@ impl<'a> Editor<'a> {
         &mut self,
         speaker: &SpeakerView,
         columns: impl IntoIterator<Item = (&'static str, Option<Value>)>,
-    ) -> Result<(), Refusal> {
-        if speaker.is_legacy() {
-            return Err(Refusal::Legacy(speaker.name.clone()));
-        }
+    ) {
         let mut row = self.row(speaker);
         let mut columns = Columns::from_iter(columns);
         if let Some(node) = speaker.node.filter(|_| row.key(schema::PROCESS).is_none()) {
@@ -363,7 +361,6 @@ impl<'a> Editor<'a> {
         self.effect
             .targets
             .extend(speaker.node.map(|node| node.process));
-        Ok(())
     }
 
     fn target_all(&mut self) {
@@ -384,10 +381,10 @@ impl<'a> Editor<'a> {
     }
 }
 
-/// Refuses a setting that `flag` has fixed. A speaker of the earlier release passes here, and is refused later for that reason.
+/// Refuses a setting that `flag` has fixed.
 fn check_free(speaker: &SpeakerView, is_fixed: bool, flag: &'static str) -> Result<(), Refusal> {
     let room = speaker.name.clone();
-    if is_fixed && !speaker.is_legacy() {
+    if is_fixed {
         Err(Refusal::Fixed { room, flag })
     } else {
         Ok(())

@@ -1,13 +1,12 @@
 //! Succession: a resident speaker that gets the name of exactly one offline resident takes that one's place.
 //!
 //! The successor gets the room's settings, but not the sound device, which belongs to the hardware. The predecessor leaves the list and
-//! keeps the rest of its row. If it returns, it lists itself again in any release, and the two play as one room.
+//! keeps the rest of its row. If it returns, it lists itself again, and the two play as one room.
 
 use std::collections::BTreeMap;
 
 use super::{Columns, Editor};
 use crate::site::document::{Changes, Document};
-use crate::site::refusal::Refusal;
 use crate::site::room_settings::{CHANNEL, DEVICE, ROOM_SETTINGS, RoomSetting};
 use crate::site::schema::{self, text};
 use crate::site::view::{FULL_VOLUME, Kind, SpeakerView, View, has_id};
@@ -25,8 +24,7 @@ pub(in crate::site) fn on_arrival(id: SpeakerId, document: &Document, view: &Vie
         && let Some(old) = editor.predecessor(speaker, &speaker.name)
         && !editor.may_be_partner(speaker, old)
     {
-        // Only a speaker of an earlier release is refused.
-        let _ = editor.succeed(speaker, old, editor.inheritance(old));
+        editor.succeed(speaker, old, editor.inheritance(old));
     }
     editor.effect.changes
 }
@@ -74,7 +72,7 @@ impl<'a> Editor<'a> {
         speaker: &SpeakerView,
         old: &SpeakerView,
         mut columns: Columns,
-    ) -> Result<(), Refusal> {
+    ) {
         let mut ids = old.replaces.clone();
         ids.push(old.info.id);
         ids.retain(|id| *id != speaker.info.id);
@@ -84,7 +82,7 @@ impl<'a> Editor<'a> {
         }
         let ids: Vec<_> = ids.iter().map(SpeakerId::to_string).collect();
         columns.push((schema::REPLACES, Some(text(&ids.join(" ")))));
-        self.set(speaker, columns)?;
+        self.set(speaker, columns);
         // A speaker that had only its host name needs a chosen one, to be in the same room when it returns.
         self.set(
             old,
@@ -92,11 +90,11 @@ impl<'a> Editor<'a> {
                 (schema::RESIDENT, None),
                 (schema::NAME, Some(text(&old.name))),
             ],
-        )
+        );
     }
 
     /// Lets the residents that a backup does not know succeed their namesakes in it. Call it after restoring the backup's own rows.
-    pub(super) fn succeed_backup(&mut self, values: &[(Key, Value)]) -> Result<(), Refusal> {
+    pub(super) fn succeed_backup(&mut self, values: &[(Key, Value)]) {
         let rows = values
             .iter()
             .filter(|(key, _)| key.table == schema::SPEAKERS);
@@ -105,19 +103,18 @@ impl<'a> Editor<'a> {
         for (key, field) in document.assumptions(rows.collect(), NodeId(0)) {
             document.merge(&key, &field);
         }
-        let backed_up = View::new(&document, &[], std::iter::empty());
+        let backed_up = View::new(&document, &[]);
         let backup = Editor::new(&document, &backed_up);
         for old in backed_up.speakers() {
             if let Some(speaker) = self.successor_of(old, &backed_up) {
                 let mut columns = backup.inheritance(old);
                 columns.push((schema::NAME, Some(text(&old.name))));
-                self.succeed(speaker, old, columns)?;
+                self.succeed(speaker, old, columns);
             }
         }
         // Where the backup and a succession both change a field, the succession counts.
         let changes: BTreeMap<_, _> = self.effect.changes.drain(..).collect();
         self.effect.changes.extend(changes);
-        Ok(())
     }
 
     /// Whether `text` is the id of a speaker that has left the list because it was replaced.

@@ -99,8 +99,8 @@ impl Editor<'_> {
             last_station,
         };
         for speaker in &room.speakers {
-            if !speaker.info.fixed.station || speaker.is_legacy() {
-                self.set(speaker, choice.columns())?;
+            if !speaker.info.fixed.station {
+                self.set(speaker, choice.columns());
             } else if !speaker.is_on(&station) {
                 return Err(Refusal::Tied(speaker.name.clone()));
             }
@@ -118,7 +118,7 @@ impl Editor<'_> {
                 Some(name) if !name.is_empty() => Some(self.list_station(&name, false)?),
                 station => station,
             };
-            self.set(speaker, [(schema::STATION, station.as_deref().map(text))])?;
+            self.set(speaker, [(schema::STATION, station.as_deref().map(text))]);
         }
         Ok(())
     }
@@ -133,21 +133,16 @@ impl Editor<'_> {
     }
 
     /// Stores the room's station for the speakers that stay in it, which may have only inherited it from those that are `leaving`.
-    pub(super) fn keep_station(
-        &mut self,
-        room: &Room,
-        leaving: &[&SpeakerView],
-    ) -> Result<(), Refusal> {
+    pub(super) fn keep_station(&mut self, room: &Room, leaving: &[&SpeakerView]) {
         for speaker in &room.speakers {
             let station = self.chosen_station(speaker);
             if !(leaving.contains(&speaker)
                 || speaker.info.fixed.station
                 || self.has_station(speaker, &station))
             {
-                self.set(speaker, station.columns())?;
+                self.set(speaker, station.columns());
             }
         }
-        Ok(())
     }
 
     /// The station that a user has chosen for a speaker. An automatic choice is never stored.

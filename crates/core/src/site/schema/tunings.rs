@@ -1,6 +1,6 @@
 //! The columns that say which station a room plays, and where it returns to after a temporary move or after being off.
 //!
-//! A temporary move writes `station` like any other, so that nodes of every release follow it. Its way back is in a second column, which
+//! A temporary move writes `station` like any other. Its way back is in a second column, which
 //! counts only while both have the same stamp. Whoever writes `station` alone thus ends the move, even without knowing of that column.
 //! The last station of a room that is off follows the same rule.
 

@@ -1,8 +1,7 @@
 //! A short command's search for the rooms: it ends early, but never with fewer rooms than a full wait finds.
 
-use lanradio_core::site::{Activity, Destination, Site};
-use lanradio_wire::NodeId;
-use lanradio_wire::site::{Body, LegacyRoom};
+use lanradio_core::site::{Destination, Site};
+use lanradio_wire::site::Body;
 
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
@@ -39,7 +38,7 @@ fn speakers(world: &World, host: usize) -> Vec<(String, bool)> {
         .collect()
 }
 
-/// A site with a room of two speakers, a visitor, an offline resident and a listener of 0.1.1.
+/// A site with a room of two speakers, a visitor and an offline resident.
 fn mixed_site(seed: u64) -> World {
     let mut world = World::new(seed);
     for (name, is_resident) in [
@@ -52,15 +51,6 @@ fn mixed_site(seed: u64) -> World {
         let host = world.add(name, is_resident);
         world.start(host);
     }
-    let activity = Activity {
-        legacy: vec![LegacyRoom {
-            node: NodeId(4),
-            name: "yard".into(),
-            volume: None,
-        }],
-        ..Activity::default()
-    };
-    world.input(0, |site, _| site.set_activity(activity));
     world.run(5 * SECOND);
     world.stop(4);
     world.run(5 * SECOND);
@@ -72,7 +62,7 @@ fn command_has_heard_all_rooms_after_20_ms() {
     let mut world = mixed_site(1);
     let command = start_command(&mut world);
     assert_eq!(search(&mut world, command, SECOND), Some(20 * MS));
-    assert_eq!(speakers(&world, command).len(), 6);
+    assert_eq!(speakers(&world, command).len(), 5);
     assert_eq!(speakers(&world, command), speakers(&world, 0));
 }
 
@@ -95,23 +85,14 @@ fn lost_and_late_answers_never_cost_a_room() {
 }
 
 #[test]
-fn command_waits_for_a_room_of_a_release_that_sends_no_digest() {
+fn command_waits_for_a_room_whose_answers_are_lost() {
     let mut world = World::of(&["bar", "hall"]);
-    world.hosts[1].sends_rooms_digest = false;
     world.network.apart.insert(1);
     let command = start_command(&mut world);
     assert_eq!(search(&mut world, command, 400 * MS), None);
     world.network.apart.clear();
     assert!(search(&mut world, command, 10 * MS).is_some());
     assert_eq!(speakers(&world, command), speakers(&world, 0));
-}
-
-#[test]
-fn releases_that_send_no_digest_do_not_end_the_wait() {
-    let mut world = World::of(&["bar"]);
-    world.hosts[0].sends_rooms_digest = false;
-    let command = start_command(&mut world);
-    assert_eq!(search(&mut world, command, SECOND), None);
 }
 
 #[test]

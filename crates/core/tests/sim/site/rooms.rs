@@ -301,7 +301,7 @@ fn setting_that_a_speaker_does_not_report_is_neither_shown_nor_changed() {
         value: Value::Number(db),
         is_fixed: false,
     };
-    // The first list is that of 0.1.2. The second has values out of range, and a setting of a later release.
+    // The first list is that of a release without these settings. The second has values out of range, and a setting of a later release.
     for settings in [Vec::new(), vec![entry(1, 11), entry(2, -11), entry(200, 1)]] {
         let hall = world.site(0).neighbours().next().unwrap();
         let (addr, process, mut presence) = (hall.addr, hall.process, hall.presence.clone());
@@ -321,7 +321,7 @@ fn setting_that_a_speaker_does_not_report_is_neither_shown_nor_changed() {
         assert_eq!(world.seen(0, 1).unwrap().values.number(&BASS), 0);
         for setting in [&BASS, &TREBLE] {
             let refusal = world.submit(0, set(setting)).unwrap_err();
-            assert_eq!(refusal, Refusal::Legacy("hall".into()));
+            assert_eq!(refusal, Refusal::Outdated("hall".into()));
         }
     }
     assert!(world.submit(0, set(&DELAY)).is_ok());

@@ -75,7 +75,7 @@ fn renamed_speaker_succeeds_the_offline_one_which_loses_nothing_if_it_returns() 
     name(&mut world, new, "Terrace");
     assert_succeeded(&world, new);
     assert_eq!(speakers_of_terrace(&world, 1), 1);
-    // Scripts for 0.1.3 still remove the old speaker.
+    // A script may still remove the old speaker.
     world.edit(1, Edit::Remove(world.id(0)));
 
     world.start(0);

@@ -52,8 +52,6 @@ pub(super) struct Host {
     pub(super) flags: Flags,
     pub(super) speaker: SpeakerConfig,
     pub(super) has_speaker: bool,
-    /// False for a node of 0.1.4 or earlier.
-    pub(super) sends_rooms_digest: bool,
     pub(super) reach: Reach,
     pub(super) disk: Disk,
     /// How far its clock is ahead, or `None` if the clock cannot be trusted.
@@ -141,7 +139,6 @@ impl World {
                 is_volume_fixed: false,
             },
             has_speaker: true,
-            sends_rooms_digest: true,
             reach: Reach::Multicast,
             disk: Disk::default(),
             clock_error_us: None,
@@ -155,7 +152,7 @@ impl World {
         let port = self.random.bits() as u16;
         assert!(host.process.is_none());
         let config = Config {
-            version: "0.1.3+0123abcd",
+            version: "0.2.0+0123abcd",
             process: NodeId(self.random.bits()),
             is_resident: host.is_resident,
             flags: host.flags.clone(),
@@ -458,12 +455,7 @@ impl World {
         }
     }
 
-    fn datagram(&self, from: usize, mut body: Body) -> Rc<[u8]> {
-        if let Body::Beacon(beacon) = &mut body
-            && !self.hosts[from].sends_rooms_digest
-        {
-            beacon.presence.rooms_digest = None;
-        }
+    fn datagram(&self, from: usize, body: Body) -> Rc<[u8]> {
         let (site, from) = (self.site, self.site(from).process());
         let bytes = Packet { site, from, body }.to_bytes();
         assert!(bytes.len() <= MAX_DATAGRAM_BYTES);
