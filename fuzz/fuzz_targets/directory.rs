@@ -13,13 +13,11 @@ fuzz_target!(|bytes: &[u8]| {
     if let Ok(message) = SearchMessage::parse(bytes) {
         assert_eq!(SearchMessage::parse(&message.to_bytes()), Ok(message));
     }
-    let Ok((notice, current)) = Notice::parse_with_current(bytes) else {
+    let Ok(notice) = Notice::parse(bytes) else {
         return;
     };
     assert_eq!(Notice::parse(&notice.to_bytes()).as_ref(), Ok(&notice));
-    if let Notice::Listing(listing) = notice {
-        let again = Notice::parse_with_current(&listing.to_bytes_with(&current));
-        assert_eq!(again.map(|(_, current)| current).as_ref(), Ok(&current));
+    if let Notice::Listing(listing, current) = notice {
         let name = listing.name.clone();
         let home = ([239, 255, 77, 77], 5_004).into();
         let mut directory = Directory::new(home);

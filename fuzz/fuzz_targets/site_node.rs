@@ -51,7 +51,12 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let [beacon, fields, summary, ..] = &datagrams;
     let edits = (0..12).flat_map(|which| chunk(which << 2 | EDIT, b"hall"));
     let mut seeds = vec![
-        [chunk(0, file), chunk(0, b"Slr"), chunk(40 << 2 | WAIT, &[])].concat(),
+        [
+            chunk(0, file),
+            chunk(0, b"LRS\x02"),
+            chunk(40 << 2 | WAIT, &[]),
+        ]
+        .concat(),
         chunk(0, &[b"garbage\0", &file[..]].concat()),
         [&start[..], beacon, fields, &edits.collect::<Vec<_>>()].concat(),
         [&start[..], &summary.repeat(17)].concat(),

@@ -18,9 +18,6 @@ use lanradio_wire::room::Volume;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
 
-/// The subject of the fault `NoDevice` if the device is being recorded.
-pub(crate) const RECORDED: &str = "recorded";
-
 /// A loudspeaker's health.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SpeakerState {

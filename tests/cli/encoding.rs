@@ -59,11 +59,11 @@ fn packets_equal_libopus_output_at_the_requested_settings() {
         let heard = witness.heard();
         let bare = bare_packets(&piece, kbps, complexity);
         assert_eq!(heard.len(), bare.len());
-        // The payload follows 12 bytes of RTP header and 20 bytes of header extension.
+        // The payload follows 12 bytes of RTP header and 24 bytes of header extension.
         let wrong = heard
             .iter()
             .zip(&bare)
-            .filter(|(heard, bare)| heard[32..] != bare[..])
+            .filter(|(heard, bare)| heard[36..] != bare[..])
             .count();
         assert_eq!(
             wrong,

@@ -46,7 +46,8 @@ pub(crate) fn media_seeds() -> Vec<Vec<u8>> {
         [with(0, 0xb0), vec![0, 2]].concat(),
         with(1, 97),
         with(12, 0x10),
-        with(16, 0x1f),
+        with(32, 0x43),
+        with(33, 3),
         with(14, 0xff),
         good[..HEADER_BYTES].to_vec(),
         // Packets of other programs: two frames in one packet, frame lengths with padding, another codec, and invalid Opus.
@@ -97,6 +98,7 @@ fn media_corpus_reaches_every_error_and_accepted_packets() {
         "padding",
         "payload",
         "payload_type",
+        "protocol",
         "truncated",
         "version",
     ];

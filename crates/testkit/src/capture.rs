@@ -254,18 +254,19 @@ impl Frame {
     /// Parses one packet. Panics with the reason if it is malformed.
     pub fn read(packet: &Packet) -> Frame {
         let bytes = &packet.payload;
-        assert!(bytes.len() > 32, "a media packet of {} bytes", bytes.len());
+        assert!(bytes.len() > 36, "a media packet of {} bytes", bytes.len());
         // Version 2, no padding, an extension, no contributing sources.
         assert_eq!(bytes[0], 0b1001_0000, "first byte");
         assert_eq!(bytes[1] & 0x7f, 96, "payload type");
         assert_eq!(be16(bytes, 12), Some(0xbede), "profile of the extension");
         let payload = match be16(bytes, 14) {
-            Some(4) => 32,
+            Some(5) => 36,
             // With a passphrase: element 2 with 12 bytes, element 3 with 2.
-            Some(8) if [bytes[32], bytes[45]] == [0x2b, 0x31] => 48,
+            Some(9) if [bytes[32], bytes[45]] == [0x2b, 0x31] => 52,
             words => panic!("an extension of {words:?} words"),
         };
         assert_eq!(bytes[16], 0x1e, "element 1 with 15 bytes");
+        assert_eq!(bytes[payload - 4..payload], [0x40, 2, 0, 0], "protocol");
         Frame {
             at_ns: packet.at_ns,
             from: packet.from,

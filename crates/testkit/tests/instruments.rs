@@ -27,8 +27,9 @@ fn encoded(music: &music::Music) -> Vec<Packet> {
         payload.extend((65_530_u16.wrapping_add(index as u16)).to_be_bytes());
         payload.extend((960 * index as u32).to_be_bytes());
         payload.extend([
-            9, 9, 9, 9, 0xbe, 0xde, 0, 4, 0x1e, 0, 0, 0, 1, 7, 7, 7, 7, 1, 2, 3, 0, 0, 0, 0,
+            9, 9, 9, 9, 0xbe, 0xde, 0, 5, 0x1e, 0, 0, 0, 1, 7, 7, 7, 7, 1, 2, 3, 0, 0, 0, 0,
         ]);
+        payload.extend([0x40, 2, 0, 0]);
         payload.extend(encoder.encode_vec_float(chunk, 1500).unwrap());
         let at = "10.77.0.1:5004".parse().unwrap();
         packets.push(Packet {

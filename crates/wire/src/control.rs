@@ -1,7 +1,7 @@
 //! Messages on the control port.
 //!
-//! A datagram is a version byte followed by one message in [CBOR](super::cbor), at most [`MAX_BYTES`] in all. Unknown versions and variants are counted and
-//! dropped, so that a newer node on the same network cannot disturb an older one.
+//! A datagram is the [header](super::protocol) followed by one message in [CBOR](super::cbor), at most [`MAX_BYTES`] in all. Unknown
+//! messages are counted and dropped, so that a newer node on the same network cannot disturb an older one.
 
 use minicbor::{Decode, Encode};
 use thiserror::Error;
@@ -15,6 +15,7 @@ use super::election::{
 use super::ids::{FRAME_MICROS, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 use super::presence::{Goodbye, MAX_ABSENCES, Missing, Ping, Pong};
 use super::probe::{Probe, Time};
+use super::protocol::{Family, PROTOCOL};
 use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
@@ -22,8 +23,6 @@ use super::report::{Cuts, NodeReport};
 use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
 use super::subscription::{Forwarded, Subscribe, Subscription};
 
-/// The first byte of every control datagram.
-pub const VERSION: u8 = 1;
 /// The size limit of a control datagram, which fits every MTU without fragmentation. One that carries a media packet may be up to
 /// [`MAX_REPAIR_BYTES`] long.
 pub const MAX_BYTES: usize = 1_200;
@@ -286,9 +285,9 @@ pub enum ControlError {
     /// The datagram is empty.
     #[error("empty control datagram")]
     Empty,
-    /// It uses another version of the protocol.
-    #[error("control version {0} instead of {VERSION}")]
-    Version(u8),
+    /// It is of another protocol.
+    #[error("protocol {0} instead of {PROTOCOL}")]
+    Protocol(u8),
     /// It exceeds the size limit.
     #[error("control datagram of {0} bytes, more than {MAX_BYTES}")]
     TooLong(usize),
@@ -304,11 +303,14 @@ pub enum ControlError {
 }
 
 impl ControlError {
+    /// The name of the counter for datagrams of another protocol.
+    pub const OTHER_PROTOCOL: &str = "control_version";
+
     /// The name of the counter for this error.
     pub const fn reason(&self) -> &'static str {
         match self {
             ControlError::Empty => "control_empty",
-            ControlError::Version(_) => "control_version",
+            ControlError::Protocol(_) => ControlError::OTHER_PROTOCOL,
             ControlError::TooLong(_) => "control_too_long",
             ControlError::Unknown(_) => "control_unknown",
             ControlError::Malformed(_) => "control_malformed",
@@ -328,10 +330,7 @@ impl Message {
     /// # Errors
     /// If it is not a valid message of this release. It never panics.
     pub fn parse(datagram: &[u8]) -> Result<Message, ControlError> {
-        let (&version, body) = datagram.split_first().ok_or(ControlError::Empty)?;
-        if version != VERSION {
-            return Err(ControlError::Version(version));
-        }
+        let body = Family::Control.strip_header(datagram)?;
         if datagram.len() > MAX_REPAIR_BYTES {
             return Err(ControlError::TooLong(datagram.len()));
         }
@@ -352,7 +351,7 @@ impl Message {
     /// Encodes the message as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
         debug_assert_eq!(self.check(FrameIndex::LIMIT), Ok(()));
-        cbor::encode(self, vec![VERSION])
+        cbor::encode(self, Family::Control.header().into())
     }
 
     /// Checks that every field is in range. Frame indices and slots must be below `limit`.
@@ -484,7 +483,7 @@ mod tests {
 
     /// Serialises a message without validating it, since `to_bytes` would not build an invalid one.
     fn unchecked(message: &Message) -> Vec<u8> {
-        cbor::encode(message, vec![VERSION])
+        cbor::encode(message, Family::Control.header().into())
     }
 
     fn beat_with(change: impl FnOnce(&mut Heartbeat)) -> Vec<u8> {
@@ -550,7 +549,7 @@ mod tests {
         // Message 17, whose body has a text and a nested array after its one known field.
         let later = (17, (7, "reason", [[1, 2], [3, 4]]));
         assert_eq!(
-            Message::parse(&cbor::encode(&later, vec![VERSION])),
+            Message::parse(&cbor::encode(&later, Family::Control.header().into())),
             Ok(known)
         );
     }
@@ -580,7 +579,7 @@ mod tests {
         let long_text = "t".repeat(MAX_TEXT_BYTES + 1);
         let table = [
             ("empty", vec![], ControlError::Empty),
-            ("version 2", vec![2, 0], ControlError::Version(2)),
+            ("protocol 3", b"LRC\x03".into(), ControlError::Protocol(3)),
             (
                 "too long",
                 [good.clone(), vec![0; MAX_BYTES]].concat(),
@@ -588,15 +587,19 @@ mod tests {
             ),
             (
                 "variant 99",
-                vec![VERSION, 0x81, 0x18, 99],
+                b"LRC\x02\x81\x18\x63".into(),
                 ControlError::Unknown(99),
             ),
             (
                 "variant of two bytes",
-                vec![VERSION, 0x81, 0x19, 0x01, 0x2c],
+                b"LRC\x02\x81\x19\x01\x2c".into(),
                 ControlError::Unknown(300),
             ),
-            ("no variant", vec![VERSION], ControlError::Malformed(1)),
+            (
+                "no variant",
+                Family::Control.header().into(),
+                ControlError::Malformed(4),
+            ),
             (
                 "cut short",
                 good[..good.len() - 1].to_vec(),
@@ -797,8 +800,8 @@ mod tests {
 
         #[test]
         fn garbage_never_panics(mut bytes in prop::collection::vec(any::<u8>(), 0..300), ours: bool) {
-            if let (Some(version), true) = (bytes.first_mut(), ours) {
-                *version = VERSION;
+            if ours {
+                bytes.splice(..0, Family::Control.header());
             }
             let _ = Message::parse(&bytes);
         }

@@ -1,6 +1,7 @@
 //! Packets, messages and time types. This crate defines how values are encoded, but not when or why they are sent.
 //!
 //! * [`ids`]: frame indices, sequence numbers, RTP timestamps, and the ids of stations, nodes and terms; all wrap-around is handled here
+//! * [`protocol`]: the protocol number, and the header that carries it
 //! * [`media`]: RTP packets with lanradio's header element
 //! * [`control`]: messages on the control port, and [`election`]: those that choose the leader
 //! * [`command`]: changes to the queue, and [`room`]: changes to the volume
@@ -45,6 +46,7 @@ pub mod opus;
 mod partial;
 pub mod presence;
 pub mod probe;
+pub mod protocol;
 pub mod relay;
 pub mod repair;
 pub mod report;
@@ -55,6 +57,8 @@ pub mod sdp;
 pub mod seal;
 #[doc(hidden)]
 pub mod search;
+#[doc(hidden)]
+pub mod side;
 pub mod signature;
 #[doc(hidden)]
 pub mod site;
@@ -100,7 +104,7 @@ pub fn clip(text: &str, limit: usize) -> &str {
     &text[..fits.unwrap_or(0)]
 }
 
-/// Deserialises a field at the end of a datagram or a record, which an older release does not write.
+/// Deserialises a field at the end of a stored record, which an older release did not write.
 ///
 /// # Errors
 /// It never fails: a missing field gets its default value.

@@ -1,8 +1,9 @@
 //! The media packet: RTP with lanradio's header extension.
 //!
-//! It is plain RTP (RFC 3550) with one Opus frame (RFC 7587) and one header element (RFC 8285, one-byte form), which gives the packet's
-//! term, plan and position in the programme. Standard players skip the element. Its 15 bytes are: counter u32 · leader u32 · plan digest
-//! u24 · flags u8 · index>>16 u24, all big-endian.
+//! It is plain RTP (RFC 3550) with one Opus frame (RFC 7587) and two header elements (RFC 8285, one-byte form), which standard players
+//! skip. Element 1 gives the packet's term, plan and position in the programme. Its 15 bytes are: counter u32 · leader u32 · plan digest
+//! u24 · flags u8 · index>>16 u24, all big-endian. Element 4 has one byte, the protocol number. Rooms play frames that come without a
+//! heartbeat, so each frame has to state its protocol itself.
 
 use rtp_types::{RtpPacket, RtpPacketBuilder, RtpParseError};
 use thiserror::Error;
@@ -10,19 +11,24 @@ use thiserror::Error;
 use super::ids::{
     FrameIndex, Numbering, PlanDigest, RtpTimestamp, Seq, ShortTerm, Slot, StationId,
 };
+use super::protocol::{FIRST_PROTOCOL, PROTOCOL};
 
 /// The dynamic payload type of our SDP (RFC 3551 section 3).
 pub const PAYLOAD_TYPE: u8 = 96;
 /// The largest Opus frame (RFC 6716 section 3.4, requirement R2).
 pub const MAX_PAYLOAD_BYTES: usize = 1275;
-/// The size of everything before the payload: RTP header, extension header and element.
-pub const HEADER_BYTES: usize = 12 + 4 + 16;
+/// The size of everything before the payload: RTP header, extension header and elements.
+pub const HEADER_BYTES: usize = 12 + 4 + 16 + PROTOCOL_ELEMENT.len();
 /// The largest packet that we send.
 pub const MAX_PACKET_BYTES: usize = HEADER_BYTES + MAX_PAYLOAD_BYTES;
 
 const ONE_BYTE_PROFILE: u16 = 0xBEDE;
 const ELEMENT_ID: u8 = 1;
 const ELEMENT_BYTES: usize = 15;
+/// Every protocol keeps this element's id and length. Ids 2 and 3 belong to the seal.
+const PROTOCOL_ID: u8 = 4;
+/// The element with the protocol number, padded to a whole word.
+pub(super) const PROTOCOL_ELEMENT: [u8; 4] = [PROTOCOL_ID << 4, PROTOCOL, 0, 0];
 
 /// The flag byte of the header element.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -138,6 +144,9 @@ pub enum MediaError {
     /// It is RTP without our header element, so it belongs to another program's stream.
     #[error("RTP of source {0:08x} without a lanradio header element")]
     Foreign(u32),
+    /// It comes from a node with another protocol.
+    #[error("RTP packet of protocol {0} instead of {PROTOCOL}")]
+    Protocol(u8),
     /// An element overruns the end of the header extension.
     #[error("RTP header extension of {0} bytes with elements beyond its end")]
     Extension(usize),
@@ -155,6 +164,7 @@ impl MediaError {
             MediaError::Padding(_) => "padding",
             MediaError::PayloadType(_) => "payload_type",
             MediaError::Foreign(_) => "foreign",
+            MediaError::Protocol(_) => "protocol",
             MediaError::Extension(_) => "extension",
             MediaError::Payload(_) => "payload",
         }
@@ -201,14 +211,17 @@ impl<'a> MediaPacket<'a> {
     /// Appends the packet to `out`. The caller must keep the payload within [`MAX_PAYLOAD_BYTES`].
     pub fn write(&self, out: &mut Vec<u8>) {
         debug_assert!(!self.payload.is_empty() && self.payload.len() <= MAX_PAYLOAD_BYTES);
-        let element = self.element.to_bytes();
+        let mut elements = [0; 1 + ELEMENT_BYTES + PROTOCOL_ELEMENT.len()];
+        let (position, protocol) = elements.split_at_mut(1 + ELEMENT_BYTES);
+        position.copy_from_slice(&self.element.to_bytes());
+        protocol.copy_from_slice(&PROTOCOL_ELEMENT);
         RtpPacketBuilder::<&[u8], &[u8]>::new()
             .payload_type(PAYLOAD_TYPE)
             .sequence_number(self.seq.0)
             .timestamp(self.timestamp.0)
             .ssrc(self.station.0)
             .marker_bit(self.marker)
-            .extension(ONE_BYTE_PROFILE, element.as_slice())
+            .extension(ONE_BYTE_PROFILE, elements.as_slice())
             .payload(self.payload)
             .write_into_vec_unchecked(out);
     }
@@ -252,8 +265,10 @@ pub(super) fn parse_rtp(datagram: &[u8]) -> Result<(RtpPacket<'_>, &[u8]), Media
     Ok((rtp, payload))
 }
 
-/// Finds our element in a one-byte header extension (RFC 8285 section 4.2).
+/// Finds our element in a one-byte header extension (RFC 8285 section 4.2), and checks the protocol.
 fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
+    let mut element = None;
+    let mut protocol = None;
     let mut rest = bytes;
     while let [head, tail @ ..] = rest {
         let id = head >> 4;
@@ -266,16 +281,19 @@ fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
                 let Some((data, after)) = tail.split_at_checked(length) else {
                     return Err(MediaError::Extension(bytes.len()));
                 };
-                if id == ELEMENT_ID
-                    && let Ok(data) = data.try_into()
-                {
-                    return Ok(Some(Element::from_bytes(data)));
+                match (id, data) {
+                    (ELEMENT_ID, _) => element = data.try_into().ok().map(Element::from_bytes),
+                    (PROTOCOL_ID, [number]) => protocol = Some(*number),
+                    _ => {}
                 }
                 rest = after;
             }
         }
     }
-    Ok(None)
+    match protocol.or(element.map(|_| FIRST_PROTOCOL)) {
+        Some(PROTOCOL) | None => Ok(element),
+        Some(other) => Err(MediaError::Protocol(other)),
+    }
 }
 
 #[cfg(test)]
@@ -313,8 +331,9 @@ mod tests {
         #[rustfmt::skip]
         let expected = [
             0x90, 0xe0, 0x11, 0x22, 0x55, 0x66, 0x77, 0x88, 1, 2, 3, 4,
-            0xbe, 0xde, 0, 4,
+            0xbe, 0xde, 0, 5,
             0x1e, 0, 0, 0, 1, 0xa1, 0xa2, 0xa3, 0xa4, 0xb1, 0xb2, 0xb3, 8, 0xc1, 0xc2, 0xc3,
+            0x40, 2, 0, 0,
             0xfc, 0xff,
         ];
         assert_eq!(bytes_of(&packet(&[0xfc, 0xff])), expected);
@@ -374,10 +393,12 @@ mod tests {
                 MediaError::Foreign(0x0102_0304),
             ),
             (
-                "element of 16 bytes in 15",
-                with(16, 0x1f),
-                MediaError::Extension(16),
+                "element of 4 bytes in 3",
+                with(32, 0x43),
+                MediaError::Extension(20),
             ),
+            ("a later protocol", with(33, 3), MediaError::Protocol(3)),
+            ("no protocol", with(32, 0), MediaError::Protocol(1)),
             (
                 "no payload",
                 good[..HEADER_BYTES].to_vec(),
@@ -398,7 +419,7 @@ mod tests {
     fn other_elements_and_padding_before_ours_are_skipped() {
         let ours = bytes_of(&packet(&[1, 2, 3]));
         let mut bytes = ours[..14].to_vec();
-        bytes.extend([0, 5, 0x20, 0xaa, 0, 0]);
+        bytes.extend([0, 6, 0x20, 0xaa, 0, 0]);
         bytes.extend(&ours[16..]);
         assert_eq!(MediaPacket::parse(&bytes), Ok(packet(&[1, 2, 3])));
     }
@@ -408,15 +429,15 @@ mod tests {
         let ours = bytes_of(&packet(&[1, 2, 3]));
         for stop in [0x03, 0x01, 0xf0] {
             let mut before = ours[..14].to_vec();
-            before.extend([0, 5, stop, 0, 0, 0]);
+            before.extend([0, 6, stop, 0, 0, 0]);
             before.extend(&ours[16..]);
             let foreign = Err(MediaError::Foreign(0x0102_0304));
             assert_eq!(MediaPacket::parse(&before), foreign, "{stop:#x}");
             let mut after = ours[..14].to_vec();
-            after.extend([0, 5]);
-            after.extend(&ours[16..32]);
+            after.extend([0, 6]);
+            after.extend(&ours[16..HEADER_BYTES]);
             after.extend([stop, 0x2f, 0, 0]);
-            after.extend(&ours[32..]);
+            after.extend(&ours[HEADER_BYTES..]);
             let read = MediaPacket::parse(&after);
             assert_eq!(read, Ok(packet(&[1, 2, 3])), "{stop:#x}");
         }

@@ -9,12 +9,13 @@ use minicbor::{Decode, Encode};
 
 use super::ids::{FrameIndex, NodeId, StationId};
 use super::media::MAX_PACKET_BYTES;
+use super::protocol::HEADER_BYTES;
 
 /// The maximum number of frames in one NACK.
 pub const MAX_NACKED: u64 = 1 + u64::BITS as u64;
-/// The size of the largest repair datagram: version, message number, CBOR headers and packet. It exceeds the limit for other control messages, but is
+/// The size of the largest repair datagram: header, message number, CBOR headers and packet. It exceeds the limit for other control messages, but is
 /// about the size of a media packet, which has to pass over the same path.
-pub const MAX_REPAIR_BYTES: usize = 1 + 2 + 5 + MAX_PACKET_BYTES;
+pub const MAX_REPAIR_BYTES: usize = HEADER_BYTES + 2 + 5 + MAX_PACKET_BYTES;
 
 /// A request for missed frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]

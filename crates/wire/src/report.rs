@@ -307,7 +307,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::control::{ControlError, Message, VERSION};
+    use crate::control::{ControlError, Message};
+    use crate::protocol::Family;
 
     fn message(report: Report) -> Message {
         Message::Report(Box::new(NodeReport {
@@ -404,7 +405,7 @@ mod tests {
             (timing(i32::MIN, i32::MIN), "timing"),
         ];
         for (report, what) in table {
-            let bytes = crate::cbor::encode(&message(report), vec![VERSION]);
+            let bytes = crate::cbor::encode(&message(report), Family::Control.header().into());
             let parsed = Message::parse(&bytes);
             assert_eq!(parsed, Err(ControlError::Range(what)), "{report:?}");
             assert_eq!(report.bounded().check(), Ok(()), "{what}");

@@ -86,7 +86,8 @@ impl Description {
             "a=fmtp:{PAYLOAD_TYPE} sprop-stereo=1;stereo=1"
         ))?;
         line(format_args!("a=ptime:20"))?;
-        line(format_args!("a=extmap:1 urn:x-lanradio:frame"))
+        line(format_args!("a=extmap:1 urn:x-lanradio:frame"))?;
+        line(format_args!("a=extmap:4 urn:x-lanradio:protocol"))
     }
 }
 
@@ -130,7 +131,8 @@ mod tests {
             a=rtpmap:96 opus/48000/2\r\n\
             a=fmtp:96 sprop-stereo=1;stereo=1\r\n\
             a=ptime:20\r\n\
-            a=extmap:1 urn:x-lanradio:frame\r\n";
+            a=extmap:1 urn:x-lanradio:frame\r\n\
+            a=extmap:4 urn:x-lanradio:protocol\r\n";
         assert_eq!(
             description("192.0.2.7", "239.255.77.77:5004", "Café 3"),
             expected

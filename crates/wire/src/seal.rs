@@ -10,10 +10,10 @@ use std::net::SocketAddr;
 use super::control::Message;
 use super::directory::directory_of;
 use super::keys::{Key, Keyring, Purpose, address_bytes};
-use super::media::HEADER_BYTES;
+use super::media::{HEADER_BYTES, PROTOCOL_ELEMENT};
 use super::{Channel, at_port};
 
-/// The first byte of a sealed control datagram. An open station's datagrams have their version there.
+/// The first byte of a sealed control datagram. The datagram's own header follows it.
 const SEALED: u8 = b'K';
 /// The first byte of a greeting.
 const GREETING: u8 = b'G';
@@ -27,7 +27,9 @@ const STAMP_ELEMENT: u8 = 3 << 4 | 1;
 /// The offset of the low byte of an RTP packet's extension length.
 const EXTENSION_LENGTH_AT: usize = 15;
 /// The extension's length in words, once both elements have been added.
-const SEALED_EXTENSION_WORDS: u8 = 8;
+const SEALED_EXTENSION_WORDS: u8 = 9;
+/// The offset of the seal in an RTP packet. The protocol element follows the seal, and is authenticated with the payload.
+const MEDIA_SEAL_AT: usize = HEADER_BYTES - PROTOCOL_ELEMENT.len();
 
 /// The header of the RTCP packet that holds a seal: version 2, APP, nine words (RFC 3550 section 6.7).
 const APP_HEADER: [u8; 4] = [0x80, 204, 0, 8];
@@ -185,7 +187,7 @@ pub fn open_media(
     let stamp = expected.wrapping_add_signed(ahead.into());
     let parts = [
         &route.pseudo_header(stamp),
-        &packet[..HEADER_BYTES],
+        &packet[..MEDIA_SEAL_AT],
         payload,
     ];
     keys.accepts(Purpose::Media, &parts, tag)
@@ -209,7 +211,7 @@ pub fn unchecked(datagram: &[u8]) -> Option<&[u8]> {
 }
 
 fn seal_media(key: &Key, route: Route, stamp: u64, plain: &[u8]) -> Vec<u8> {
-    let (header, payload) = plain.split_at(HEADER_BYTES);
+    let (header, payload) = plain.split_at(MEDIA_SEAL_AT);
     let mut packet = Vec::with_capacity(plain.len() + MEDIA_TAG_BYTES + 4);
     packet.extend(header);
     packet[EXTENSION_LENGTH_AT] = SEALED_EXTENSION_WORDS;
@@ -226,7 +228,7 @@ fn seal_media(key: &Key, route: Route, stamp: u64, plain: &[u8]) -> Vec<u8> {
 }
 
 fn split_media(packet: &[u8]) -> Option<(&[u8; MEDIA_TAG_BYTES], u16, &[u8])> {
-    let rest = packet.get(HEADER_BYTES..)?.strip_prefix(&[TAG_ELEMENT])?;
+    let rest = packet.get(MEDIA_SEAL_AT..)?.strip_prefix(&[TAG_ELEMENT])?;
     let (tag, rest) = rest.split_first_chunk()?;
     let (low, payload) = rest.strip_prefix(&[STAMP_ELEMENT])?.split_first_chunk()?;
     Some((tag, u16::from_be_bytes(*low), payload))

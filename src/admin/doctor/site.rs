@@ -53,6 +53,23 @@ pub(super) fn judge(
         ),
     }
     judge_list(survey, probe, transport.group.port(), findings);
+    other_protocols(&survey.report, transport, findings);
+}
+
+/// Reports the computers with another protocol that the site does not list, as when no node of this protocol is running.
+fn other_protocols(report: &Report, transport: &Transport, findings: &mut Findings) {
+    for other in transport.other_protocols.computers() {
+        let address = Some(other.at.to_string());
+        let mut problems = report.problems.iter();
+        if problems.any(|one| one.code == Code::OtherProtocol && one.computer == address) {
+            continue;
+        }
+        if other.is_member {
+            findings.problem("site", other.trouble(), &other.remedy());
+        } else {
+            findings.note("site", other.trouble(), &other.remedy());
+        }
+    }
 }
 
 /// Whether the problem is that others cannot connect to this computer. The probe cannot see that, since it connects only outwards.

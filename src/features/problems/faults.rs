@@ -1,9 +1,9 @@
 //! The problems that the nodes' faults stand for, in words.
 
-use crate::output::speaker::RECORDED;
+use crate::network::transport::other_protocols::Age;
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, View};
-use lanradio_wire::site::{ALL_SONGS, AT_THE_DEVICE, Cause, IN_MEMORY, Presence};
+use lanradio_wire::site::{Cause, Presence};
 
 /// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
 pub(super) fn add_conditions<'a>(
@@ -59,7 +59,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         of_computer(code, text, remedy)
     };
     let condition = match fault.cause {
-        Cause::NoDevice if subject == RECORDED => of_room(
+        Cause::DeviceRecorded => of_room(
             Code::NoDevice,
             format!("{name} is silent while its computer sends what it plays"),
             "stop that send, or choose another sound device for the room",
@@ -109,7 +109,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{name} may be out of step, because its network is too busy or slow to keep its clock right"),
             "stop large downloads, and use a cable or move it closer to the Wi-Fi",
         ),
-        Cause::Dropouts if subject == AT_THE_DEVICE => of_room(
+        Cause::DeviceDropouts => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound, although all of the music reaches it"),
             "check its sound device, and that its computer is not overloaded",
@@ -133,14 +133,14 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             node,
             view,
         ),
-        Cause::SongsUnavailable => of_station(
+        Cause::SongsUnavailable | Cause::AllSongsUnavailable => of_station(
             Code::SongsUnavailable,
             "songs of the queue cannot be played",
             "check that the computer and the disk that have them are on, or remove them from the queue",
             node,
             view,
         )
-        .urgent_if(subject == ALL_SONGS),
+        .urgent_if(fault.cause == Cause::AllSongsUnavailable),
         Cause::NoQuorum => {
             let text = format!("{name} is silent, because it reaches too few nodes for the station's quorum");
             let remedy = "reconnect or start the other nodes; each running send or listen counts towards --quorum";
@@ -169,7 +169,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "restart that computer, and replace its SD card if this happens again",
         ),
         Cause::DiskFailing => of_disk(Code::DiskFailing, "is failing", "check or replace it"),
-        Cause::CannotStore if subject == IN_MEMORY => of_computer(
+        Cause::StateInMemory => of_computer(
             Code::StateInMemory,
             format!("{name} keeps its settings and songs only in memory, so a restart loses the changes"),
             "turn off its overlay file system (in raspi-config, Performance Options), or put its state directory on a disk",
@@ -203,6 +203,8 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "check its loudspeaker and its network, or run lanradio doctor there",
         )
         .in_room(subject),
+        Cause::OlderProtocol => other_protocol(subject, Age::Older),
+        Cause::NewerProtocol => other_protocol(subject, Age::Newer),
         Cause::Unknown => of_computer(
             Code::Other,
             format!("{name} has a problem that only its newer lanradio can name"),
@@ -210,6 +212,16 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
     };
     Some(condition.lasting(reported.duration))
+}
+
+fn other_protocol(address: &str, age: Age) -> Condition {
+    Condition::new(
+        Code::OtherProtocol,
+        age.trouble(address),
+        age.remedy(address),
+    )
+    .on_computer(address)
+    .about(address)
 }
 
 /// A condition of the station of `node`. Its text names the rooms that suffer from it.

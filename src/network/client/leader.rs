@@ -92,6 +92,7 @@ impl CommandClient<'_> {
             // This computer's own site answers. The station is a neighbour's, or that of a box that has lost its key.
             self.console.warn(&stranger.sentence());
         }
+        self.transport.warn_of_other_protocols(self.console);
         if let Some(others) = self.transport.other_stations() {
             self.console.warn(&others);
         }

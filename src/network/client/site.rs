@@ -83,9 +83,12 @@ impl CommandClient<'_> {
 
     /// The error of a command that has found no node.
     pub(crate) fn no_node(&self) -> ClientError {
-        ClientError::NoNode(match self.transport.site.strangers.keys().next() {
-            Some(stranger) => stranger.sentence(),
-            None => format!(
+        let stranger = self.transport.site.strangers.keys().next();
+        let others = self.transport.other_protocols.computers();
+        ClientError::NoNode(match (stranger, others.first()) {
+            (Some(stranger), _) => stranger.sentence(),
+            (None, Some(other)) => other.sentence(),
+            (None, None) => format!(
                 "no lanradio answers on {}; run lanradio listen in a room, or update the computers that run it (see --interface)",
                 self.transport.interface()
             ),

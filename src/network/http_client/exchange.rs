@@ -9,6 +9,7 @@ use super::{FetchError, Job, Stage};
 use lanradio_core::station::replication::Transfer;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
+use lanradio_wire::protocol::{HTTP_HEADER, PROTOCOL};
 use lanradio_wire::signature::{ANSWER_TAG, Signed};
 
 /// The rate limiter pauses after each chunk of this size.
@@ -49,8 +50,16 @@ pub(super) fn exchange(
     let clock = Clock::new();
     let began = clock.now();
     let response = match &job.body {
-        None => agent.get(&url).header("connection", "close").call(),
-        Some(body) => agent.post(&url).header("connection", "close").send(body),
+        None => agent
+            .get(&url)
+            .header("connection", "close")
+            .header(HTTP_HEADER, u16::from(PROTOCOL))
+            .call(),
+        Some(body) => agent
+            .post(&url)
+            .header("connection", "close")
+            .header(HTTP_HEADER, u16::from(PROTOCOL))
+            .send(body),
     };
     let mut response = response.map_err(|error| match error {
         ureq::Error::Other(error) if error.is::<ConnectError>() => {

@@ -12,9 +12,10 @@ use crate::network::target::Station;
 use lanradio_core::engine::Datagram;
 use lanradio_core::engine::gate::{Admitted, Refusal};
 use lanradio_sys::sockets::{MAX_DATAGRAM, Received};
-use lanradio_wire::control::Message;
+use lanradio_wire::control::{ControlError, Message};
 use lanradio_wire::directory::Notice;
 use lanradio_wire::presence::{Ping, Pong};
+use lanradio_wire::protocol::{Family, Header};
 use lanradio_wire::search::SearchMessage;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, seal};
@@ -63,7 +64,16 @@ impl<P: Platform> Transport<P> {
             {
                 self.is_queried = true;
             } else {
-                match self.admit(&datagram) {
+                let admitted = self.admit(&datagram);
+                let is_other_protocol = match &admitted {
+                    Ok(Some(admitted)) => self
+                        .other_protocols
+                        .handle_datagram(&admitted.datagram(), true),
+                    Ok(None) => false,
+                    Err(_) => self.other_protocols.handle_datagram(&datagram, false),
+                };
+                match admitted {
+                    _ if is_other_protocol => take(Err(ControlError::OTHER_PROTOCOL)),
                     Ok(Some(admitted)) if admitted.channel == Channel::Directory => {
                         if let Err(reason) = self.handle_directory(&admitted.datagram()) {
                             take(Err(reason));
@@ -175,8 +185,7 @@ impl<P: Platform> Transport<P> {
         if is_of_site(datagram.bytes) {
             return self.site.handle_datagram(datagram);
         }
-        self.handle_listing(datagram);
-        Ok(())
+        self.handle_listing(datagram)
     }
 
     /// Drops the error of a multicast send on an interface that lacks multicast.
@@ -241,8 +250,8 @@ impl<P: Platform> Transport<P> {
     }
 }
 
-/// Whether a datagram at the node's own socket belongs to the search or to the site.
+/// Whether a datagram at the node's own socket belongs to the search, the directory or the site.
 fn is_for_directory(bytes: &[u8]) -> bool {
-    let notice = Notice::parse(seal::unchecked(bytes).unwrap_or(bytes));
-    SearchMessage::is_one(bytes) || is_of_site(bytes) || matches!(notice, Ok(Notice::Listing(_)))
+    let header = Header::parse(seal::unchecked(bytes).unwrap_or(bytes));
+    header.is_some_and(|header| header.family != Family::Control)
 }

@@ -4,6 +4,7 @@
 
 mod datagrams;
 mod departures;
+pub(crate) mod other_protocols;
 mod platform;
 mod searching;
 mod site;
@@ -30,7 +31,9 @@ use lanradio_sys::random::RandomError;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::{host, interface};
 use lanradio_wire::NodeId;
+use lanradio_wire::site::SiteId;
 use lanradio_wire::time::Instant;
+use other_protocols::OtherProtocols;
 pub use platform::{Clocks, Platform, Route};
 use searching::Searching;
 use site::SiteInbox;
@@ -85,6 +88,8 @@ pub struct Transport<P = System> {
     gate: Option<Gate>,
     /// Computers with another passphrase, or none.
     pub strangers: Strangers,
+    /// Computers with another protocol.
+    pub(crate) other_protocols: OtherProtocols,
     /// The stations of this network.
     pub directory: Directory,
     /// The messages of the site.
@@ -227,6 +232,13 @@ impl Transport {
         self.system.events.warning(text);
     }
 
+    /// Warns of the computers with another protocol, which a short command cannot reach.
+    pub(crate) fn warn_of_other_protocols(&mut self, console: &mut dyn Console) {
+        for warning in self.other_protocols.take_warnings() {
+            self.warn(console, &warning);
+        }
+    }
+
     /// Sends an HTTP request to another node, and waits for the response.
     ///
     /// # Errors
@@ -322,6 +334,7 @@ impl<P: Platform> Transport<P> {
             target: target.clone(),
             gate,
             strangers: Strangers::default(),
+            other_protocols: OtherProtocols::new(SiteId::of(config.group)),
             directory: Directory::new(config.group),
             site: SiteInbox::new(config.group),
             departures: departures::Departures::default(),
@@ -367,10 +380,11 @@ impl<P: Platform> Transport<P> {
         self.target.passphrase.is_some()
     }
 
-    /// Forgets the stations and strangers that have not been heard for a while.
+    /// Forgets the stations and computers that have not been heard for a while.
     pub(crate) fn expire(&mut self) {
         let now = self.now();
         self.strangers.handle_timeout(now);
+        self.other_protocols.handle_timeout(now);
         self.directory.handle_timeout(now);
     }
 

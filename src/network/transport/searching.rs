@@ -17,8 +17,8 @@ use lanradio_sys::interface;
 use lanradio_sys::system::advice::argument;
 use lanradio_wire::Channel;
 use lanradio_wire::control::{Hello, Message};
-use lanradio_wire::directory::Listing;
 use lanradio_wire::directory::song::Current;
+use lanradio_wire::directory::{Listing, Notice};
 use lanradio_wire::search::SearchMessage;
 
 /// The most queriers that are queued for the runtime. The engine would not remember more.
@@ -53,7 +53,7 @@ impl<P: Platform> Transport<P> {
 
     /// Sends a listing by broadcast or unicast. Its seal is the same as on the directory's group.
     pub(crate) fn send_listing(&mut self, to: Destination, listing: &Listing, current: &Current) {
-        let plain = listing.to_bytes_with(current);
+        let plain = Notice::Listing(listing.clone(), current.clone()).to_bytes();
         let sealed = self.seal(Channel::Directory, None, plain);
         self.send_search(to, &sealed);
     }

@@ -10,6 +10,7 @@ use super::{Platform, Route, Transport};
 use crate::network::search::Destination;
 use lanradio_core::engine::Datagram;
 use lanradio_core::site::{Output, Site};
+use lanradio_wire::control::ControlError;
 use lanradio_wire::directory::directory_of;
 use lanradio_wire::site::{Body, Packet, SiteId};
 use lanradio_wire::time::Instant;
@@ -62,7 +63,10 @@ impl SiteInbox {
             self.handle_mismatch(datagram, Mismatch::HasKey);
             return Ok(());
         }
-        let packet = Packet::parse(datagram.bytes).map_err(|_| "site_malformed")?;
+        let packet = Packet::parse(datagram.bytes).map_err(|error| match error {
+            ControlError::Unknown(_) => error.reason(),
+            _ => "site_malformed",
+        })?;
         if packet.site == self.id {
             if self.messages.len() >= MAX_WAITING {
                 self.messages.pop_front();

@@ -58,9 +58,7 @@ impl Stranger {
                 "the station at {at} has a passphrase and this computer has none, so it can only listen, and not in \
                  sync with other rooms"
             ),
-            Mismatch::HasNoKey => format!(
-                "{at} has no passphrase, or its lanradio is too old to support one: ignoring its packets"
-            ),
+            Mismatch::HasNoKey => format!("{at} has no passphrase: ignoring its packets"),
             Mismatch::HasOtherKey => format!(
                 "{at} has a different passphrase from this computer: one of the two keys is wrong or out of date"
             ),
@@ -153,7 +151,7 @@ impl Strangers {
             None if refusal.is_some()
                 && matches!(
                     Notice::parse(seal::unchecked(bytes).unwrap_or(bytes)),
-                    Ok(Notice::Listing(_))
+                    Ok(Notice::Listing(..))
                 ) => {}
             Some(_) if mismatch == Mismatch::DoesNotAnswer => {}
             None if mismatch == Mismatch::HasNoKey && is_music() => {}

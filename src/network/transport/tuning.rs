@@ -23,7 +23,7 @@ impl<P: Platform> Transport<P> {
     pub fn send_notice(&mut self, notice: &Notice) {
         let bytes = match notice {
             Notice::Query => notice.to_bytes(),
-            Notice::Listing(_) => self.seal(Channel::Directory, None, notice.to_bytes()),
+            Notice::Listing(..) => self.seal(Channel::Directory, None, notice.to_bytes()),
         };
         let _ = self
             .system
@@ -36,10 +36,7 @@ impl<P: Platform> Transport<P> {
 
     /// Lists this node's station on the directory's group, and in its own directory. Errors are ignored, because listings are repeated.
     pub(crate) fn publish_listing(&mut self, listing: &Listing, current: Current) {
-        let bytes = self.seal(Channel::Directory, None, listing.to_bytes_with(&current));
-        let _ = self
-            .system
-            .send(Route::To(directory_of(self.group)), &bytes);
+        self.send_notice(&Notice::Listing(listing.clone(), current.clone()));
         let (own, now) = (self.system.local_addr(), self.system.now());
         self.directory
             .handle_listing(listing.clone(), current, own, now);
@@ -69,9 +66,11 @@ impl<P: Platform> Transport<P> {
         (!names.is_empty()).then(|| sanitize(&text))
     }
 
-    pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) {
+    /// Handles a notice. The error is the reason for rejecting it.
+    pub(super) fn handle_listing(&mut self, datagram: &Datagram<'_>) -> Result<(), &'static str> {
         let bytes = seal::unchecked(datagram.bytes).unwrap_or(datagram.bytes);
-        if let Ok((Notice::Listing(listing), current)) = Notice::parse_with_current(bytes) {
+        let notice = Notice::parse(bytes).map_err(|error| error.reason())?;
+        if let Notice::Listing(listing, current) = notice {
             if listing.is_over {
                 self.search.forget_leader(datagram.from);
             }
@@ -79,6 +78,7 @@ impl<P: Platform> Transport<P> {
                 .handle_listing(listing, current, datagram.from, datagram.arrived);
             self.has_listings = true;
         }
+        Ok(())
     }
 }
 

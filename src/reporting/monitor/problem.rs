@@ -55,6 +55,8 @@ pub enum Level {
 pub enum Code {
     /// A room's computer does not answer.
     RoomOffline,
+    /// A computer runs a release of lanradio with an older or newer protocol, so it is cut off from the site.
+    OtherProtocol,
     /// A room's sound device is missing or broken.
     NoDevice,
     /// A room is muted in its computer's sound settings.
@@ -166,8 +168,9 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 31] = [
+    pub(crate) const ALL: [Code; 32] = [
         Code::RoomOffline,
+        Code::OtherProtocol,
         Code::NoDevice,
         Code::OutputMuted,
         Code::RoomMuted,

@@ -11,7 +11,7 @@ use crate::features::station::room;
 use crate::network::transport::Platform;
 use crate::output::amplifier::Amplifier;
 use lanradio_core::site::Symptom;
-use lanradio_wire::site::{Cause, IN_MEMORY};
+use lanradio_wire::site::Cause;
 
 impl<P: Platform> Services<P> {
     /// Collects this node's symptoms. Call it once a second.
@@ -24,7 +24,7 @@ impl<P: Platform> Services<P> {
         let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
         symptoms.extend(disk.map(Symptom::from));
         if self.storage.as_ref().is_some_and(Storage::is_in_memory) {
-            symptoms.push(Symptom::about(Cause::CannotStore, IN_MEMORY));
+            symptoms.push(Cause::StateInMemory.into());
         }
         let folders = self.library.check_shares(now);
         symptoms.extend(
@@ -35,6 +35,7 @@ impl<P: Platform> Services<P> {
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
         symptoms.extend(self.amplifier.as_ref().and_then(Amplifier::symptom));
         symptoms.extend(overruled_edit(&self.site));
+        symptoms.extend(self.transport.other_protocols.symptoms());
         if !has_flaw(Flaw::FaultsStayUnreported) {
             self.problems.handle_symptoms(symptoms, now);
         }

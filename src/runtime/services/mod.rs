@@ -196,6 +196,9 @@ impl<P: Platform> Services<P> {
     pub(crate) fn handle_tick(&mut self) {
         let now = self.now();
         self.transport.expire();
+        for warning in self.transport.other_protocols.take_warnings() {
+            self.report(Notice::Warning(warning));
+        }
         self.participant.give_hints(&self.site);
         if let Some(failure) = self
             .speaker

@@ -17,6 +17,7 @@ mod laptops;
 mod leaving;
 mod listing;
 mod live;
+mod other_protocols;
 mod partitions;
 mod picks;
 mod problem_causes;

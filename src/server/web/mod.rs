@@ -13,6 +13,7 @@ pub(super) mod limiter;
 mod openapi;
 mod pace;
 mod page;
+mod protocol;
 mod proxy;
 mod router;
 pub(crate) mod service;

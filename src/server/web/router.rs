@@ -7,7 +7,7 @@ use axum::http::header;
 use axum::middleware::{from_fn, map_response};
 use axum::response::{IntoResponse, Response};
 
-use super::{auth, events, guard, limiter, openapi, page, proxy, visitors};
+use super::{auth, events, guard, limiter, openapi, page, protocol, proxy, visitors};
 use crate::api::code::ErrorCode;
 use crate::api::http::response::{JSON, content, error_json, no_such_path, refused};
 use crate::features::{announce, backup, library, outlets, saved, site, station, timetable};
@@ -23,6 +23,7 @@ fn router() -> Router {
     let layers = (
         from_fn(auth::identify),
         from_fn(limiter::limit),
+        from_fn(protocol::check),
         from_fn(visitors::allow),
         from_fn(auth::enforce),
         from_fn(guard::protect),

@@ -18,8 +18,8 @@ use testkit::sound_server::Server;
 const DOCTOR: &str = "doctor --json --duration 2s";
 /// The doctor's host.
 const HERE: usize = 1;
-/// The first two bytes of a ping: protocol version 1 and message type 19.
-const PING_PREFIX: u16 = 0x0113;
+/// The two bytes after the header of a ping: an array of two items, and message number 19.
+const PING_PREFIX: u16 = 0x8213;
 
 struct Diagnosis(Value);
 
@@ -167,7 +167,7 @@ fn each_firewall_fault_is_diagnosed_from_what_arrives() {
     // Pings get their own counter. With a shared one, the timing of other datagrams would decide how many pings are lost.
     for operator in ["==", "!="] {
         let packets =
-            format!("ip daddr 10.77.0.1 ip protocol udp @th,64,16 {operator} {PING_PREFIX}");
+            format!("ip daddr 10.77.0.1 ip protocol udp @th,96,16 {operator} {PING_PREFIX}");
         drop_at(&lan, 0, &format!("{packets} numgen inc mod 3 0"));
     }
     let loss =

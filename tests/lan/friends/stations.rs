@@ -120,7 +120,10 @@ fn forged_listing_does_not_divert_a_listener_with_the_passphrase() {
     };
     lan.hosts[2]
         .socket()
-        .send_to(&Notice::Listing(lure).to_bytes(), directory_of(group))
+        .send_to(
+            &Notice::Listing(lure, Default::default()).to_bytes(),
+            directory_of(group),
+        )
         .unwrap();
     open.wait_stderr("joining bar");
     let _bar = sender(&lan, 0, "jazz", "--station bar");

@@ -106,7 +106,7 @@ impl Recipient {
         let mut messages = Vec::new();
         let mut bytes = 0;
         for (packet, n) in window.filter(|(_, n)| ahead >> n & 1 == 0) {
-            let size = packet.len() + 2;
+            let size = packet.len() + 3;
             bytes += size;
             match messages.last_mut() {
                 Some(Message::Packets { first, packets, .. })

@@ -40,7 +40,7 @@ use crate::station::node::{self, Frames, Node, NodeOutput};
 use crate::station::random::Random;
 use crate::station::relays::Relays;
 use askers::Askers;
-use lanradio_wire::control::{ControlError, Message};
+use lanradio_wire::control::Message;
 use lanradio_wire::ids::PlanDigest;
 use lanradio_wire::presence::Ping;
 use lanradio_wire::time::Instant;
@@ -92,8 +92,6 @@ pub enum EngineOutput {
     Multicast(multicast_health::Output),
     /// An output of the player.
     Player(Decision),
-    /// Another release of lanradio uses this group. This is reported once.
-    OtherRelease(ControlError),
     /// A listener has joined or left.
     Attendance(attendance::Change),
     /// `lanradio doctor` at this address expects a reply.
@@ -128,7 +126,6 @@ pub struct Engine {
     must_prepare: bool,
     /// The plan in the last heartbeat that the player has accepted.
     heard_plan: Option<PlanDigest>,
-    other_release_reported: bool,
     /// When the player last lacked a frame that other nodes may have.
     missed_at: Option<Instant>,
     /// The frame after the last one that the leader has sent.
@@ -160,7 +157,6 @@ impl Engine {
             must_prepare: false,
             heard_plan: None,
             ended: None,
-            other_release_reported: false,
             missed_at: None,
             next_frame: FrameIndex::default(),
             needs_full_turn: false,

@@ -6,7 +6,7 @@ use super::{Engine, EngineOutput};
 use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
 use crate::station::node::{Repaired, Verdict};
-use lanradio_wire::control::{ControlError, Message, State};
+use lanradio_wire::control::{Message, State};
 use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::frames::Replica;
 use lanradio_wire::ids::ShortTerm;
@@ -50,7 +50,7 @@ impl Engine {
                         self.hear_locked_heartbeat(&beat, datagram.arrived)
                     }
                     Some(_) => {}
-                    None => self.refuse_control(error),
+                    None => self.refuse(error.reason()),
                 },
             },
             Channel::Directory => {}
@@ -293,14 +293,6 @@ impl Engine {
             Via::Unicast
         };
         self.play_repair(&packet, via, repaired.after(), datagram.arrived);
-    }
-
-    fn refuse_control(&mut self, error: ControlError) {
-        self.refuse(error.reason());
-        let is_other_release = matches!(error, ControlError::Version(_) | ControlError::Unknown(_));
-        if is_other_release && !std::mem::replace(&mut self.other_release_reported, true) {
-            self.outputs.push_back(EngineOutput::OtherRelease(error));
-        }
     }
 
     fn keep(&mut self, packet: &MediaPacket<'_>, replica: &mut dyn Replica) {

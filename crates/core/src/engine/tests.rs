@@ -51,7 +51,6 @@ struct Computer {
     played: Vec<FrameIndex>,
     concealed: usize,
     health_events: Vec<HealthEvent>,
-    other_releases: usize,
     frames_sent: usize,
     /// Whether multicast fails to reach this computer.
     lacks_multicast: bool,
@@ -113,7 +112,6 @@ impl Room {
                 played: Vec::new(),
                 concealed: 0,
                 health_events: Vec::new(),
-                other_releases: 0,
                 frames_sent: 0,
                 lacks_multicast: false,
                 is_dead: false,
@@ -177,7 +175,6 @@ impl Room {
                 EngineOutput::Multicast(multicast_health::Output::Report(event)) => {
                     computer.health_events.push(event)
                 }
-                EngineOutput::OtherRelease(_) => computer.other_releases += 1,
                 _ => {}
             }
         }
@@ -424,14 +421,12 @@ fn multicast_nack_is_not_answered() {
 }
 
 #[test]
-fn other_release_is_reported_once_and_counted_each_time() {
+fn unknown_messages_and_other_protocols_are_counted() {
     let mut room = Room::new(true);
-    for version in [99, 99, 98] {
-        room.send(0, Channel::Control, &[version, 0, 0]);
-        room.drain_outputs(1);
+    for datagram in [&b"LRC\x02\x81\x18\x63"[..], b"LRC\x03", b"\x01\x00"] {
+        room.send(0, Channel::Control, datagram);
     }
-    let listener = &room.computers[1];
-    assert_eq!(listener.other_releases, 1);
-    let refused = listener.engine.statistics().rejected;
-    assert_eq!(refused.values().sum::<u64>(), 3, "{refused:?}");
+    let refused = room.computers[1].engine.statistics().rejected;
+    assert_eq!(refused["control_unknown"], 1);
+    assert_eq!(refused["control_version"], 2);
 }

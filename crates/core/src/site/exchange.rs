@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::document::{Document, Place};
 use crate::station::budget::Budget;
 use crate::station::random::Random;
+use lanradio_wire::cbor;
 use lanradio_wire::site::{BUCKETS, Body, Field, Key};
 use lanradio_wire::time::Instant;
 
@@ -174,7 +175,7 @@ fn datagrams<'a>(
         let mut taken = Vec::new();
         let mut bytes = 0;
         while let Some((key, field)) = fields.next_if(|next| {
-            bytes += postcard::to_stdvec(next).map_or(0, |next| next.len());
+            bytes += cbor::encode(next, Vec::new()).len();
             bytes <= DATAGRAM_BYTES
         }) {
             taken.push((key.clone(), field.clone()));

@@ -119,15 +119,15 @@ impl Site {
 fn thresholds(cause: Cause) -> (u32, Duration) {
     let (observations, quiet_s) = match cause {
         // A sound server that restarts is back within a second.
-        Cause::NoDevice => (2, 0),
+        Cause::NoDevice | Cause::DeviceRecorded => (2, 0),
         // A node that has died is still listed as playing for 10 s.
         Cause::NoSignal => (12, 2),
         // A single gap is observed for 10 s, so it takes two.
-        Cause::Dropouts => (12, 20),
+        Cause::Dropouts | Cause::DeviceDropouts => (12, 20),
         // A radio has 10 s to answer before it is reported itself, and a slow encoder stalls only now and then.
         Cause::StationWaiting => (12, 15),
         // A resumed queue has unavailable songs until their owners are back. A song counts as available while it is tried again.
-        Cause::SongsUnavailable => (10, 2),
+        Cause::SongsUnavailable | Cause::AllSongsUnavailable => (10, 2),
         // The music is restarted after 5 s off the air, and the nodes take turns.
         Cause::MusicCannotStart => (12, 2),
         // A call that has failed is repeated after 2 s.
@@ -152,11 +152,14 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::DiskReadOnly
         | Cause::DiskFailing
         | Cause::CannotStore
+        | Cause::StateInMemory
         | Cause::FolderHangs
         | Cause::EditOverruled
         | Cause::ListenerLost
         | Cause::ListenerSilent
         | Cause::BellRangEarly
+        | Cause::OlderProtocol
+        | Cause::NewerProtocol
         | Cause::Unknown => (1, 0),
     };
     (observations, Duration::from_secs(quiet_s))

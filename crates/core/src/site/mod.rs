@@ -166,6 +166,7 @@ impl Site {
                 identity: None,
                 faults: Vec::new(),
                 settings: Vec::new(),
+                last_setting: room_settings::last_number(),
                 rooms_digest: None,
             },
             flags,

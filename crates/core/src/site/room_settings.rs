@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use lanradio_wire::site::{Channel, MAX_DELAY_US, NumberedSetting, Speaker, Value};
+use lanradio_wire::site::{Channel, MAX_DELAY_US, NumberedSetting, Presence, Speaker, Value};
 
 /// All room settings, in the order of the help.
 pub const ROOM_SETTINGS: &[&RoomSetting] = &[&DELAY, &CHANNEL, &BASS, &TREBLE, &DEVICE];
@@ -129,7 +129,7 @@ pub struct RoomSetting {
 pub(super) enum InBeacon {
     /// In the list of numbered settings. A new setting takes the next number, and a released number never changes.
     Numbered(u8),
-    /// In released fields of `Speaker`. The function reads the value, and whether a flag has fixed it.
+    /// In fields of `Speaker`. The function reads the value, and whether a flag has fixed it.
     Speaker(fn(&Speaker) -> (Value, bool)),
     /// Nowhere, because the value may be too long. Other nodes read it from the document.
     No,
@@ -234,15 +234,12 @@ impl RoomSetting {
     }
 
     /// The value in a speaker's beacon, and whether a flag has fixed it; `None` if the beacon has no valid one.
-    pub(super) fn read(
-        &self,
-        speaker: &Speaker,
-        listed: &[NumberedSetting],
-    ) -> Option<(Value, bool)> {
+    pub(super) fn read(&self, speaker: &Speaker, presence: &Presence) -> Option<(Value, bool)> {
         match self.in_beacon {
             InBeacon::Numbered(number) => {
-                let Some(entry) = listed.iter().find(|entry| entry.number == number) else {
-                    let is_known = listed.iter().any(|entry| entry.number > number);
+                let mut listed = presence.settings.iter();
+                let Some(entry) = listed.find(|entry| entry.number == number) else {
+                    let is_known = number <= presence.last_setting;
                     return is_known.then(|| (self.default_value(), false));
                 };
                 Some((self.accept(&entry.value)?, entry.is_fixed))
@@ -264,6 +261,17 @@ impl RoomSetting {
             SettingKind::Device => Value::Text(DEFAULT_DEVICE.into()),
         }
     }
+}
+
+/// The highest number of a setting in a beacon.
+pub(super) fn last_number() -> u8 {
+    let numbers = ROOM_SETTINGS
+        .iter()
+        .filter_map(|setting| match setting.in_beacon {
+            InBeacon::Numbered(number) => Some(number),
+            InBeacon::Speaker(_) | InBeacon::No => None,
+        });
+    numbers.max().unwrap_or_default()
 }
 
 impl PartialEq for RoomSetting {
@@ -339,16 +347,16 @@ impl RoomValues {
     }
 
     /// The numbered settings in the beacon of a speaker that has these values, and these `flags` of its own. Those at their default are
-    /// left out, except the last, which shows how many this release has.
+    /// left out, unless they are fixed.
     pub(super) fn for_beacon(&self, flags: &RoomValues) -> Vec<NumberedSetting> {
         let mut listed = Vec::new();
-        for setting in ROOM_SETTINGS.iter().rev() {
+        for setting in ROOM_SETTINGS {
             let InBeacon::Numbered(number) = setting.in_beacon else {
                 continue;
             };
             let value = self.or_default(setting);
             let is_fixed = flags.get(setting).is_some();
-            if listed.is_empty() || is_fixed || value != setting.default_value() {
+            if is_fixed || value != setting.default_value() {
                 listed.push(NumberedSetting {
                     number,
                     value,
@@ -356,13 +364,13 @@ impl RoomValues {
                 });
             }
         }
-        listed.reverse();
         listed
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use lanradio_wire::cbor;
     use lanradio_wire::site::MAX_SETTINGS_BYTES;
 
     use super::*;
@@ -383,7 +391,7 @@ mod tests {
         });
         let listed = longest.for_beacon(&longest);
         assert!(listed.is_sorted_by(|one, next| one.number < next.number));
-        assert!(postcard::to_slice(&listed, &mut [0; MAX_SETTINGS_BYTES]).is_ok());
+        assert!(cbor::encode(&listed, Vec::new()).len() <= MAX_SETTINGS_BYTES);
     }
 
     #[test]

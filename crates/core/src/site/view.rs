@@ -261,9 +261,7 @@ impl SpeakerView {
             Row::of_visitor(document, speaker.id, node.process)
         };
         let (values, fixed) = room_values(|setting| match setting.in_beacon {
-            InBeacon::Numbered(_) | InBeacon::Speaker(_) => {
-                setting.read(&speaker, &presence.settings)
-            }
+            InBeacon::Numbered(_) | InBeacon::Speaker(_) => setting.read(&speaker, presence),
             InBeacon::No => {
                 let fixed = row.fixed(setting).map(|value| (value, true));
                 fixed.or_else(|| Some((row.chosen(setting)?, false)))
@@ -287,7 +285,7 @@ impl SpeakerView {
             lacks_device: presence
                 .faults
                 .iter()
-                .any(|fault| fault.cause == Cause::NoDevice),
+                .any(|fault| matches!(fault.cause, Cause::NoDevice | Cause::DeviceRecorded)),
             replaces: row.replaces(),
         };
         Some(view.with_home(&row, tunings))

@@ -233,7 +233,7 @@ mod tests {
             is_over: false,
         };
         let now = Instant::from_micros(second * 1_000_000);
-        directory.handle_listing(listing, Current::Unknown, home(), now);
+        directory.handle_listing(listing, Current::Nothing, home(), now);
         directory.handle_timeout(now);
     }
 
@@ -248,7 +248,7 @@ mod tests {
             is_over: true,
             ..directory.on_air().next().unwrap().clone()
         };
-        directory.handle_listing(ended, Current::Unknown, home(), Instant::from_micros(0));
+        directory.handle_listing(ended, Current::Nothing, home(), Instant::from_micros(0));
         assert_eq!(directory.on_air().count(), MAX_STATIONS);
     }
 

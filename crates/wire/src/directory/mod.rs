@@ -5,80 +5,75 @@ pub mod song;
 
 use std::net::{IpAddr, SocketAddr};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
-use super::StationId;
 use super::control::{ControlError, MAX_NAME_BYTES, MAX_TEXT_BYTES};
+use super::protocol::Family;
+use super::{StationId, cbor};
 use song::Current;
 
-/// The first byte of every notice.
-const VERSION: u8 = b'D';
 /// The directory's port. It lies in the range that firewalls already allow for the default group.
 const PORT: u16 = 5_007;
 /// The number of candidate groups for each station name.
 const CHOICES: u8 = 8;
 
 /// A message on the directory's group.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Notice {
     /// Asks which stations are on air.
+    #[n(0)]
     Query,
-    /// Describes a station that is on air.
-    Listing(Listing),
+    /// Describes a station that is on air, and its current song.
+    #[n(1)]
+    Listing(#[n(0)] Listing, #[n(1)] Current),
 }
 
 /// A station, as its leader describes it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Listing {
     /// The station's name; empty if it has none.
+    #[n(0)]
     pub name: String,
     /// Its group and media port.
+    #[n(1)]
     pub group: SocketAddr,
     /// Its SSRC.
+    #[n(2)]
     pub station: StationId,
     /// The leader's name.
+    #[n(3)]
     pub leader: String,
     /// The title of the current song, which may be empty.
+    #[n(4)]
     pub title: String,
     /// The artist of the current song, which may be empty.
+    #[n(5)]
     pub artist: String,
     /// The number of listening nodes.
+    #[n(6)]
     pub listeners: u16,
     /// It has a passphrase.
+    #[n(7)]
     pub has_key: bool,
     /// It has just ended.
+    #[n(8)]
     pub is_over: bool,
 }
 
 impl Notice {
     /// Encodes the notice as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
+        cbor::encode(self, Family::Directory.header().into())
     }
 
-    /// Parses a datagram. Bytes after the known fields are skipped, so later releases may add fields.
+    /// Parses a datagram.
     ///
     /// # Errors
     /// If it is not a notice, or has a value out of range.
     pub fn parse(datagram: &[u8]) -> Result<Notice, ControlError> {
-        Notice::parse_with_current(datagram).map(|(notice, _)| notice)
-    }
-
-    /// Parses a datagram, with the current song that follows a listing.
-    ///
-    /// # Errors
-    /// As for [`Notice::parse`].
-    #[doc(hidden)]
-    pub fn parse_with_current(datagram: &[u8]) -> Result<(Notice, Current), ControlError> {
-        let parsed = datagram
-            .strip_prefix(&[VERSION])
-            .and_then(|body| postcard::take_from_bytes(body).ok());
-        let (notice, rest) = parsed.ok_or(ControlError::Malformed(datagram.len()))?;
-        let current = match notice {
-            Notice::Query => Current::Unknown,
-            Notice::Listing(_) => postcard::from_bytes(rest).unwrap_or_default(),
-        };
-        if let Notice::Listing(listing) = &notice
+        let notice = cbor::decode_message(Family::Directory.strip_header(datagram)?)?;
+        if let Notice::Listing(listing, current) = &notice
             && (listing.name.len().max(listing.leader.len()) > MAX_NAME_BYTES
                 || listing.title.len().max(listing.artist.len()) > MAX_TEXT_BYTES
                 || !listing.group.ip().is_multicast()
@@ -86,16 +81,7 @@ impl Notice {
         {
             return Err(ControlError::Range("listing"));
         }
-        Ok((notice, current))
-    }
-}
-
-impl Listing {
-    /// Encodes the listing as a datagram, followed by the current song.
-    #[doc(hidden)]
-    pub fn to_bytes_with(&self, current: &Current) -> Vec<u8> {
-        let listing = Notice::Listing(self.clone()).to_bytes();
-        postcard::to_extend(current, listing).unwrap_or_default()
+        Ok(notice)
     }
 }
 
@@ -173,23 +159,23 @@ mod tests {
     }
 
     #[test]
-    fn song_follows_the_released_listing_and_leaves_room_for_a_seal() {
+    fn longest_listing_leaves_room_for_a_seal() {
         let (listing, song) = longest();
-        let current = Current::Song(song);
-        let bytes = listing.to_bytes_with(&current);
+        let notice = Notice::Listing(listing, Current::Song(song));
+        let bytes = notice.to_bytes();
         assert!(bytes.len() <= 1_000, "{}", bytes.len());
-        let notice = Notice::Listing(listing);
-        let released = notice.to_bytes();
-        assert!(bytes.starts_with(&released));
-        let later = [&bytes[..], b"later"].concat();
-        assert_eq!(
-            Notice::parse_with_current(&later),
-            Ok((notice.clone(), current))
-        );
-        assert_eq!(
-            Notice::parse_with_current(&released),
-            Ok((notice, Current::Unknown))
-        );
+        assert_eq!(Notice::parse(&bytes), Ok(notice));
+    }
+
+    #[test]
+    fn unknown_fields_are_skipped_and_unknown_notices_are_named() {
+        let (listing, _) = longest();
+        let header = || Family::Directory.header().into();
+        let later = cbor::encode(&(1, &listing, (0, "later"), [1, 2]), header());
+        let known = Notice::Listing(listing, Current::Nothing);
+        assert_eq!(Notice::parse(&later), Ok(known));
+        let unknown = cbor::encode(&(2, "later"), header());
+        assert_eq!(Notice::parse(&unknown), Err(ControlError::Unknown(2)));
     }
 
     #[test]
@@ -204,7 +190,7 @@ mod tests {
         for change in changes {
             let (listing, mut song) = longest();
             change(&mut song);
-            let bytes = listing.to_bytes_with(&Current::Song(song));
+            let bytes = Notice::Listing(listing, Current::Song(song)).to_bytes();
             assert_eq!(Notice::parse(&bytes), Err(ControlError::Range("listing")));
         }
     }

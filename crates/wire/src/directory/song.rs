@@ -1,6 +1,6 @@
-//! What a station plays. Its leader appends this to the listing, where earlier releases skip it.
+//! What a station plays, which its leader sends with the listing.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use crate::TrackId;
 use crate::control::MAX_TEXT_BYTES;
@@ -9,33 +9,41 @@ use crate::control::MAX_TEXT_BYTES;
 pub const MAX_SONG_MS: u64 = 1 << 40;
 
 /// What a listing says about the current song. New variants go at the end.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Current {
-    /// The leader runs an earlier release, which lists only a title and an artist.
-    #[default]
-    Unknown,
     /// No song is playing or paused.
+    #[default]
+    #[n(0)]
     Nothing,
     /// A song, a radio or live sound.
-    Song(Song),
+    #[n(1)]
+    Song(#[n(0)] Song),
 }
 
 /// The song that is playing or paused. Unlike the title in the listing itself, it changes as soon as a command has chosen another.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Song {
     /// Its title, which may be empty.
+    #[n(0)]
     pub title: String,
     /// Its artist, which may be empty.
+    #[n(1)]
     pub artist: String,
     /// Its album, which may be empty.
+    #[n(2)]
     pub album: String,
     /// The song of the queue under whose id the leader serves the artwork.
+    #[n(3)]
     pub artwork: Option<TrackId>,
     /// The position when the listing was sent.
+    #[n(4)]
     pub position_ms: u64,
     /// Whether the position advances, which it does not during a pause or a stall.
+    #[n(5)]
     pub is_advancing: bool,
     /// Its length; `None` for a radio and for live sound.
+    #[n(6)]
     pub duration_ms: Option<u64>,
 }
 

@@ -2,10 +2,10 @@
 //!
 //! `docs/spec/clip-protocol.md` has the rules.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use crate::media::MAX_PAYLOAD_BYTES;
-use crate::{NodeId, TrackId};
+use crate::{NodeId, TrackId, cbor};
 
 /// The longest clip, in frames of 20 ms: ten minutes of speech, a chime and a margin.
 pub const MAX_FRAMES: u32 = 30_500;
@@ -17,141 +17,193 @@ pub const MAX_CANCELLED: usize = 32;
 pub const MAX_SKEW_PPB: i32 = 1_000_000;
 
 /// One message about clips. New variants go at the end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Message {
     /// From the announcer to a room, repeated until the room has finished.
-    Offer(Offer),
+    #[n(0)]
+    Offer(#[n(0)] Offer),
     /// The room's answer to each offer.
-    Status(Status),
+    #[n(1)]
+    Status(#[n(0)] Status),
     /// Consecutive Opus packets of a clip that the room has accepted.
+    #[n(2)]
     Packets {
         /// The clip.
+        #[n(0)]
         clip: TrackId,
         /// The number of the first packet.
+        #[n(1)]
         first: u32,
         /// One packet for each frame.
+        #[cbor(n(2), with = "cbor::byte_strings")]
         packets: Vec<Vec<u8>>,
     },
     /// From any node to all: stop announcing and playing.
+    #[n(3)]
     Cancel {
         /// Identifies the request across repetitions.
+        #[n(0)]
         number: u64,
         /// One clip, or `None` for all.
+        #[n(1)]
         only: Option<TrackId>,
     },
     /// The answer to [`Message::Cancel`], from a node that has stopped something.
+    #[n(4)]
     Cancelled {
         /// The number of the request.
+        #[n(0)]
         number: u64,
         /// The clips that were stopped.
+        #[n(1)]
         clips: Vec<TrackId>,
     },
 }
 
 /// The announcer's state of a clip. It also probes the room's clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Offer {
     /// The clip.
+    #[n(0)]
     pub clip: TrackId,
     /// The addressed process. Another process may have taken over its port.
+    #[n(1)]
     pub to: NodeId,
     /// Counts the offers of this clip to this room.
+    #[n(2)]
     pub round: u32,
     /// When it was sent, on the announcer's clock.
+    #[n(3)]
     pub sent_us: u64,
     /// The clip's place in the order of clips: the highest ticket that any room has given it.
+    #[n(4)]
     pub ticket: u32,
     /// The clip's length; `None` while somebody speaks into a microphone.
+    #[n(5)]
     pub frames: Option<u32>,
     /// What the room is to do.
+    #[n(6)]
     pub plan: Plan,
 }
 
 /// What a room is to do with a clip.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Plan {
     /// Collect the packets.
+    #[n(0)]
     Wait,
     /// Play the clip at this time.
+    #[n(1)]
     Play {
         /// An instant on the room's clock.
+        #[n(0)]
         at_us: u64,
         /// The clip's position at that instant; negative before its start.
+        #[n(1)]
         position_us: i64,
         /// How much faster the clip runs than the room's clock, in parts per billion.
+        #[n(2)]
         skew_ppb: i32,
     },
     /// The clip is cancelled.
+    #[n(2)]
     Stop,
 }
 
 /// A room's state of a clip.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Status {
     /// The clip.
+    #[n(0)]
     pub clip: TrackId,
     /// The round of the offer that this answers.
+    #[n(1)]
     pub round: u32,
     /// When that offer was sent, on the announcer's clock.
+    #[n(2)]
     pub offered_us: u64,
     /// When it arrived, on the room's clock.
+    #[n(3)]
     pub arrived_us: u64,
     /// When this answer was sent, on the room's clock.
+    #[n(4)]
     pub sent_us: u64,
     /// The room's progress with the clip.
+    #[n(5)]
     pub state: State,
 }
 
 /// A room's progress with a clip.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum State {
     /// The clip is waiting or playing.
-    Open(Progress),
+    #[n(0)]
+    Open(#[n(0)] Progress),
     /// The room has finished with it.
-    Closed(Outcome),
+    #[n(1)]
+    Closed(#[n(0)] Outcome),
 }
 
 /// What a room has of a clip that is waiting or playing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Progress {
     /// The clip's ticket in this room.
+    #[n(0)]
     pub ticket: u32,
     /// The room holds all frames before this one.
+    #[n(1)]
     pub held: u32,
     /// Bit `n` is set if it also holds frame `held + n`.
+    #[n(2)]
     pub ahead: u64,
     /// The state of its output.
+    #[n(3)]
     pub sound: Sound,
     /// The earliest start, on the room's clock; `None` while it is another clip's turn.
+    #[n(4)]
     pub earliest_us: Option<u64>,
     /// The room knows when the clip starts.
+    #[n(5)]
     pub is_scheduled: bool,
 }
 
 /// Whether a room's output can play.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Sound {
     /// The output is ready to play.
     #[default]
+    #[n(0)]
     Ready,
     /// Its sound device is being opened, which is worth waiting for.
+    #[n(1)]
     Opening,
     /// It does not work. The room still takes part, in case it recovers.
+    #[n(2)]
     Missing,
 }
 
 /// How a clip ended in a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Outcome {
     /// It was played to its end.
+    #[n(0)]
     Played,
     /// Somebody cancelled it.
+    #[n(1)]
     Cancelled,
     /// Its packets or its start did not arrive in time, so all or part of it is missing.
+    #[n(2)]
     Incomplete,
     /// The room had too many clips, or was playing another one.
+    #[n(3)]
     Busy,
     /// The room's output does not work.
+    #[n(4)]
     NoSound,
 }
 

@@ -1,87 +1,139 @@
 //! The faults that only a node itself can observe, which its beacons carry to the rest of the site.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Decoder, Encode, decode};
 
 /// The most faults in a beacon. With that many of the longest, it still fits one datagram.
 pub const MAX_FAULTS: usize = 8;
-/// The subject of [`Cause::Dropouts`] that are not the network's fault. It is a subject because 0.1.3 would not recognise a new cause.
-pub const AT_THE_DEVICE: &str = "device";
-/// The subject of [`Cause::CannotStore`] if the files are only in memory. It is a subject for the same reason.
-pub const IN_MEMORY: &str = "memory";
-/// The subject of [`Cause::SongsUnavailable`] if no song can play.
-pub const ALL_SONGS: &str = "all";
 
 /// Something that is wrong at a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Fault {
     /// What is wrong.
+    #[cbor(n(0), decode_with = "known_or_unknown")]
     pub cause: Cause,
     /// The name of the thing that the cause refers to, or nothing. It is at most as long as a node's name.
+    #[n(1)]
     pub subject: String,
     /// The age of the node's process when the fault began, in seconds. Unlike a time of day, that needs no trusted clock.
+    #[n(2)]
     pub began_s: u32,
 }
 
-/// The kinds of fault. A beacon that cannot hold all faults has the first in this order. New variants go before the last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The kinds of fault. A beacon that cannot hold all faults has the first in this order. A new cause takes the next free number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Cause {
     /// Its sound device is missing or broken.
+    #[n(0)]
     NoDevice,
+    /// It keeps its sound device silent, because its computer sends what that device plays.
+    #[n(1)]
+    DeviceRecorded,
     /// Its station is playing, but it gets no sound.
+    #[n(2)]
     NoSignal,
-    /// Its sound keeps having gaps. The subject is [`AT_THE_DEVICE`] if no frame was missing.
+    /// Its sound keeps having gaps.
+    #[n(3)]
     Dropouts,
+    /// Its sound keeps having gaps, although no frame is missing.
+    #[n(4)]
+    DeviceDropouts,
     /// The radio with this name does not answer it.
+    #[n(5)]
     RadioUnreachable,
     /// The station that it leads has songs to play, but keeps waiting for their frames.
+    #[n(6)]
     StationWaiting,
-    /// The station that it leads has songs that cannot be played. The subject is [`ALL_SONGS`] if it is silent because of that.
+    /// The station that it leads has songs that cannot be played.
+    #[n(7)]
     SongsUnavailable,
+    /// The station that it leads is silent, because none of its songs can be played.
+    #[n(8)]
+    AllSongsUnavailable,
     /// The music of the rule with this id is due, but has not started.
+    #[n(9)]
     MusicCannotStart,
     /// Its disk is full.
+    #[n(10)]
     DiskFull,
     /// Its disk is read-only.
+    #[n(11)]
     DiskReadOnly,
     /// Its disk hangs, or fails in another way.
+    #[n(12)]
     DiskFailing,
-    /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release, or [`IN_MEMORY`].
+    /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release.
+    #[n(13)]
     CannotStore,
+    /// Its files are only in memory.
+    #[n(14)]
+    StateInMemory,
     /// Its library folder with this name does not respond.
+    #[n(15)]
     FolderHangs,
     /// An edit of this setting was made here, and has lost to one whose author did not know it.
+    #[n(16)]
     EditOverruled,
     /// The listener with this name has vanished from the station that it leads.
+    #[n(17)]
     ListenerLost,
-    /// The listener with this name reports no sound to it. Older releases have no other way to report that.
+    /// The listener with this name reports no sound to it. That covers a listener whose own beacons do not reach the site.
+    #[n(18)]
     ListenerSilent,
     /// One of its bells has rung before its time, and will not ring again. The subject is the interval between the two.
+    #[n(19)]
     BellRangEarly,
     /// It cannot switch its amplifier. The subject is `on` or `off`.
+    #[n(20)]
     AmplifierFails,
     /// Its desktop's output is muted.
+    #[n(21)]
     SinkMuted,
     /// Its stream is muted in its desktop's mixer.
+    #[n(22)]
     StreamMuted,
     /// It plays late, because its sound device needs a longer buffer. The subject is that buffer, as in `700ms`.
+    #[n(23)]
     SlowDevice,
     /// It plays late, because it has a buffer of its own. The subject is the buffer that would do for all rooms.
+    #[n(24)]
     OwnBuffer,
     /// It has no leader, and hears fewer nodes than its station's quorum.
+    #[n(25)]
     NoQuorum,
     /// The quorum of the station that it leads is no majority. The subject is the smallest majority.
+    #[n(26)]
     QuorumTooLow,
     /// It has been muted or at 0 % through a bell or an opening time.
+    #[n(27)]
     LeftMuted,
     /// It leads standbys on other computers, and none has ever connected to it.
+    #[n(28)]
     Unreachable,
     /// Its copies do not grow, because it cannot connect to the node with this name.
+    #[n(29)]
     CannotConnect,
     /// Its copies do not grow, although it can connect to the node with this name.
+    #[n(30)]
     CopyStalled,
     /// It plays, but does not know the station clock well enough to be in step.
+    #[n(31)]
     ClockUncertain,
+    /// It hears a computer with an older protocol. The subject is that computer's address.
+    #[n(32)]
+    OlderProtocol,
+    /// It hears a computer with a newer protocol. The subject is that computer's address.
+    #[n(33)]
+    NewerProtocol,
     /// A cause that only a later release knows. It is never sent.
-    #[serde(other)]
+    #[n(255)]
     Unknown,
+}
+
+/// Decodes a cause. That of a later release must not make the whole beacon unreadable.
+fn known_or_unknown<C>(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Cause, decode::Error> {
+    match decoder.decode() {
+        Err(error) if error.is_unknown_variant() => Ok(Cause::Unknown),
+        result => result,
+    }
 }

@@ -2,6 +2,7 @@
 //!
 //! A field has no fixed meaning at this level, so a node stores and passes on the fields of later releases too.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
@@ -12,13 +13,16 @@ pub const MAX_KEY_BYTES: usize = 160;
 pub const MAX_VALUE_BYTES: usize = 512;
 
 /// Names a field, such as the `volume` of one row in the table `speakers`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode)]
 pub struct Key {
     /// The kind of object, such as `speakers`.
+    #[n(0)]
     pub table: String,
     /// The object within the table.
+    #[n(1)]
     pub row: String,
     /// The object's property.
+    #[n(2)]
     pub column: String,
 }
 
@@ -34,31 +38,41 @@ impl Key {
 }
 
 /// A Lamport timestamp. An edit has a higher one than every edit that its author knew.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
 pub struct Stamp {
     /// The logical time.
+    #[n(0)]
     pub counter: u64,
     /// The process that made the edit; it breaks ties.
+    #[n(1)]
     pub author: NodeId,
 }
 
 /// The content of a field.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode)]
+#[cbor(flat)]
 pub enum Value {
     /// A boolean.
-    Flag(bool),
+    #[n(0)]
+    Flag(#[n(0)] bool),
     /// A whole number.
-    Number(i64),
+    #[n(1)]
+    Number(#[n(0)] i64),
     /// A text of at most [`MAX_VALUE_BYTES`].
-    Text(String),
+    #[n(2)]
+    Text(#[n(0)] String),
 }
 
 /// One version of a field. Of two versions, the greater one wins.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode)]
 pub struct Field {
     /// The edit that wrote it.
+    #[n(0)]
     pub stamp: Stamp,
     /// The value; `None` is a tombstone.
+    #[n(1)]
     pub value: Option<Value>,
 }
 

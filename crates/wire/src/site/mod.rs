@@ -12,12 +12,13 @@ pub mod time;
 
 use std::net::SocketAddr;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
-use super::NodeId;
 use super::control::ControlError;
 use super::keys::address_bytes;
-pub use fault::{ALL_SONGS, AT_THE_DEVICE, Cause, Fault, IN_MEMORY, MAX_FAULTS};
+use super::protocol::{Family, Header};
+use super::{NodeId, cbor};
+pub use fault::{Cause, Fault, MAX_FAULTS};
 pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
@@ -25,15 +26,15 @@ pub use presence::{
     SpeakerId, is_name,
 };
 
-/// The first bytes of every datagram. Nodes of the earlier release ignore such a datagram as a malformed notice.
-const MAGIC: &[u8] = b"Slr";
 /// A query is padded to this length, so that a forged source address gains little amplification.
 const QUERY_BYTES: usize = 160;
 /// The number of buckets into which the document is divided for comparison.
 pub const BUCKETS: usize = 64;
 
 /// Distinguishes the sites that share a directory. Nodes with the same `--group` form one site.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+///
+/// Its serialised form is hashed into the site's public name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct SiteId([u8; 6]);
 
 impl SiteId {
@@ -42,10 +43,15 @@ impl SiteId {
         let hash = blake3::derive_key("lanradio 2026 site of a group", &address_bytes(home));
         SiteId(std::array::from_fn(|at| hash[at]))
     }
+
+    /// Whether a datagram of any protocol is addressed to this site.
+    pub fn is_named_by(self, header: &Header<'_>) -> bool {
+        header.family == Family::Site && header.rest.starts_with(&self.0)
+    }
 }
 
-/// One datagram.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// One datagram: the header, six bytes of the site's id, eight of the sender's, and the body in [CBOR](cbor).
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Packet {
     /// The sender's site.
     pub site: SiteId,
@@ -56,96 +62,132 @@ pub struct Packet {
 }
 
 /// A message between the nodes of a site. New variants go at the end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
 pub enum Body {
     /// Asks every node for a beacon. The command-line tools send this.
+    #[n(0)]
     Query,
     /// The sender is running.
-    Beacon(Beacon),
+    #[n(1)]
+    Beacon(#[n(0)] Beacon),
     /// The sender is exiting.
+    #[n(2)]
     Goodbye,
     /// The checksums of the sender's document. The receiver responds with its fields in the buckets that differ.
+    #[n(3)]
     Summary {
         /// One for each of the [`BUCKETS`].
+        #[n(0)]
         sums: Vec<u64>,
         /// Asks the receiver to send its own summary too.
+        #[n(1)]
         wants_reply: bool,
     },
     /// Fields to merge.
-    Fields(Vec<(Key, Field)>),
+    #[n(4)]
+    Fields(#[n(0)] Vec<(Key, Field)>),
     /// Agreement on what to resume after a power cut.
-    Resume(resume::Message),
+    #[n(5)]
+    Resume(#[n(0)] resume::Message),
     /// An announcement to chosen rooms.
-    Clip(clip::Message),
+    #[n(6)]
+    Clip(#[n(0)] clip::Message),
     /// Agreement on the time of day.
-    Time(time::Message),
+    #[n(7)]
+    Time(#[n(0)] time::Message),
 }
 
 /// A node's periodic sign of life.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Beacon {
     /// How the beacon was sent, and why.
+    #[n(0)]
     pub route: Route,
     /// Asks the receiver to respond with its own beacon.
+    #[n(1)]
     pub wants_reply: bool,
     /// The next periodic beacon follows within this many seconds.
+    #[n(2)]
     pub interval_s: u16,
     /// How long the process has been running.
+    #[n(3)]
     pub age_ms: u64,
     /// The checksum of the sender's document.
+    #[n(4)]
     pub digest: u64,
     /// Whether the sender has stored that document on disk.
+    #[n(5)]
     pub storage: Storage,
-    /// The node's description and state. This must stay the last field, so that it can grow at its end.
+    /// The node's description and state.
+    #[n(6)]
     pub presence: Presence,
 }
 
 /// How a beacon is delivered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Route {
     /// To all nodes, by multicast and broadcast.
+    #[n(0)]
     Group,
     /// To one node.
+    #[n(1)]
     Direct,
     /// To one node that the sender does not hear on the group. This asks the receiver to send all further beacons by unicast.
+    #[n(2)]
     DirectOnly,
 }
 
 /// The state of a node's stored copy of the document.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Storage {
     /// The node is not resident, or its disk is failing.
+    #[n(0)]
     None,
     /// The latest changes are being written.
+    #[n(1)]
     Pending,
     /// The whole document is on disk.
+    #[n(2)]
     Stored,
 }
 
 impl Packet {
     /// Whether a datagram claims to be a site packet.
     pub fn is_one(datagram: &[u8]) -> bool {
-        datagram.starts_with(MAGIC)
+        datagram.starts_with(&Family::Site.header())
     }
 
     /// Encodes the packet as a datagram.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = postcard::to_extend(self, MAGIC.to_vec()).unwrap_or_default();
+        let head = [
+            &Family::Site.header()[..],
+            &self.site.0,
+            &self.from.0.to_be_bytes(),
+        ];
+        let mut bytes = cbor::encode(&self.body, head.concat());
         if self.body == Body::Query {
             bytes.resize(QUERY_BYTES, 0);
         }
         bytes
     }
 
-    /// Reads a datagram. Bytes after the known fields are skipped, so later releases may add fields.
+    /// Reads a datagram.
     ///
     /// # Errors
     /// If it is not a site packet, or has a value out of range.
     pub fn parse(datagram: &[u8]) -> Result<Packet, ControlError> {
-        let packet: Packet = datagram
-            .strip_prefix(MAGIC)
-            .and_then(|body| postcard::from_bytes(body).ok())
-            .ok_or(ControlError::Malformed(datagram.len()))?;
+        let malformed = || ControlError::Malformed(datagram.len());
+        let rest = Family::Site.strip_header(datagram)?;
+        let (site, rest) = rest.split_first_chunk().ok_or_else(malformed)?;
+        let (from, body) = rest.split_first_chunk().ok_or_else(malformed)?;
+        let packet = Packet {
+            site: SiteId(*site),
+            from: NodeId(u64::from_be_bytes(*from)),
+            body: cbor::decode_message(body)?,
+        };
         let is_valid = match &packet.body {
             Body::Query => datagram.len() >= QUERY_BYTES,
             Body::Beacon(beacon) => beacon.presence.is_valid(),
@@ -168,8 +210,12 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::TrackId;
     use crate::control::{MAX_BYTES, MAX_NAME_BYTES};
     use crate::room::{MAX_VOLUME, Volume};
+
+    /// The header, the site's id and the sender's.
+    const HEAD_BYTES: usize = 18;
 
     fn packet(body: Body) -> Packet {
         Packet {
@@ -191,11 +237,50 @@ mod tests {
     }
 
     #[test]
-    fn packets_survive_the_wire_and_appended_fields() {
-        for body in [Body::Query, Body::Goodbye, field("r", "ü")] {
-            let bytes = [packet(body.clone()).to_bytes(), b"later".to_vec()].concat();
-            assert_eq!(Packet::parse(&bytes), Ok(packet(body)));
+    fn packets_survive_the_wire() {
+        let clip = Body::Clip(clip::Message::Packets {
+            clip: TrackId([1; 16]),
+            first: 0,
+            packets: vec![vec![0xfc; 300], vec![0xff]],
+        });
+        assert!(packet(clip.clone()).to_bytes().len() < 350);
+        for body in [Body::Query, Body::Goodbye, field("r", "ü"), clip] {
+            let packet = packet(body);
+            assert_eq!(Packet::parse(&packet.to_bytes()), Ok(packet));
         }
+    }
+
+    /// Parses a packet whose body is this value.
+    fn parse_body(body: &impl Encode<()>) -> Result<Body, ControlError> {
+        let mut head = packet(Body::Goodbye).to_bytes();
+        head.truncate(HEAD_BYTES);
+        Packet::parse(&cbor::encode(body, head)).map(|packet| packet.body)
+    }
+
+    #[test]
+    fn unknown_fields_are_skipped_at_any_depth() {
+        assert_eq!(parse_body(&(2, "reason", [1, 2])), Ok(Body::Goodbye));
+        let key = ("t", "r", "f", "later");
+        let later = ((1, 7, "later"), (2, "ü", "later"), [[1], [2]]);
+        assert_eq!(parse_body(&(4, [(key, later)], true)), Ok(field("r", "ü")));
+        let cancel = Body::Clip(clip::Message::Cancel {
+            number: 9,
+            only: None,
+        });
+        assert_eq!(parse_body(&(6, (3, 9, None::<u8>, "later"))), Ok(cancel));
+    }
+
+    #[test]
+    fn unknown_messages_are_not_malformed() {
+        assert_eq!(parse_body(&(99, "later")), Err(ControlError::Unknown(99)));
+        for number in 5..=7 {
+            let error = ControlError::Unknown(number);
+            assert_eq!(parse_body(&(number, (99, "later"))), Err(error));
+        }
+        assert!(matches!(
+            parse_body(&(1, "text")),
+            Err(ControlError::Malformed(_))
+        ));
     }
 
     fn presence(version: &str, faults: Vec<Fault>) -> Presence {
@@ -214,6 +299,7 @@ mod tests {
             identity: None,
             faults,
             settings: Vec::new(),
+            last_setting: 7,
             rooms_digest: None,
         }
     }
@@ -247,40 +333,6 @@ mod tests {
     }
 
     #[test]
-    fn beacon_of_0_1_2_parses_with_an_empty_version() {
-        let current = beacon(presence("0.1.3", Vec::new()));
-        let bytes = current.to_bytes();
-        assert_eq!(Packet::parse(&bytes), Ok(current));
-        let legacy = bytes.strip_suffix(b"\x050.1.3\0\0\0").unwrap();
-        assert_eq!(Packet::parse(legacy), Ok(beacon(presence("", Vec::new()))));
-    }
-
-    #[test]
-    fn settings_follow_all_fields_of_0_1_2() {
-        let without = beacon(presence("", Vec::new())).to_bytes();
-        let legacy = without.strip_suffix(&[0; 4]).unwrap();
-        let with = beacon(Presence {
-            settings: vec![setting(Value::Number(-6))],
-            ..presence("", Vec::new())
-        });
-        let bytes = with.to_bytes();
-        assert_eq!(bytes, [legacy, b"\0\0\0\x01\x07\x01\x0b\x01"].concat());
-        assert_eq!(Packet::parse(&bytes), Ok(with));
-    }
-
-    #[test]
-    fn digest_of_rooms_follows_all_fields_of_0_1_4() {
-        let legacy = beacon(presence("0.1.4", Vec::new())).to_bytes();
-        let with = beacon(Presence {
-            rooms_digest: Some(9),
-            ..presence("0.1.4", Vec::new())
-        });
-        let bytes = with.to_bytes();
-        assert_eq!(bytes, [&legacy[..], b"\x01\x09"].concat());
-        assert_eq!(Packet::parse(&bytes), Ok(with));
-    }
-
-    #[test]
     fn longest_settings_fit_a_datagram_with_the_most_faults() {
         let name = "x".repeat(MAX_NAME_BYTES);
         let longest = Fault {
@@ -306,14 +358,14 @@ mod tests {
             has_settings: true,
             since_min: u32::MAX,
         };
-        // A list with one text has 6 bytes besides that text.
+        // A list with one text has 8 bytes besides that text.
         let with_settings_of = |bytes: usize| {
             let presence = Presence {
                 name: name.clone(),
                 station: Some(name.clone()),
                 speaker: Some(speaker),
                 identity: Some(identity),
-                settings: vec![setting(Value::Text("x".repeat(bytes - 6)))],
+                settings: vec![setting(Value::Text("x".repeat(bytes - 8)))],
                 rooms_digest: Some(u64::MAX),
                 ..presence(&name, vec![longest.clone(); MAX_FAULTS])
             };
@@ -330,8 +382,8 @@ mod tests {
     #[test]
     fn fault_of_a_later_release_is_kept_as_unknown() {
         let mut bytes = beacon(presence("9", vec![fault(Cause::NoDevice, "")])).to_bytes();
-        let cause_at = bytes.len() - 4;
-        bytes[cause_at] = 99;
+        let cause_at = bytes.len() - 5;
+        bytes.splice(cause_at..=cause_at, [0x18, 99]);
         let expected = presence("9", vec![fault(Cause::Unknown, "")]);
         assert_eq!(Packet::parse(&bytes), Ok(beacon(expected)));
     }
@@ -384,7 +436,8 @@ mod tests {
     proptest! {
         #[test]
         fn anything_that_parses_round_trips(kind in 0..10_u8, rest in prop::collection::vec(0..3_u8, 0..200)) {
-            if let Ok(packet) = Packet::parse(&[MAGIC, &[0; 7], &[kind], &rest].concat()) {
+            let array = 0x81 + rest.len() as u8 % 4;
+            if let Ok(packet) = Packet::parse(&[&Family::Site.header()[..], &[0; 14], &[array, kind], &rest].concat()) {
                 prop_assert_eq!(Packet::parse(&packet.to_bytes()), Ok(packet));
             }
         }

@@ -3,11 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::time::ClockOffer;
 use super::{Fault, Identity, MAX_FAULTS, Value};
-use crate::appended;
+use crate::cbor;
 use crate::control::MAX_NAME_BYTES;
 use crate::room::{MAX_VOLUME, Volume};
 
@@ -17,120 +18,158 @@ pub const MAX_DELAY_US: i64 = 5_000_000;
 pub const MAX_SETTINGS_BYTES: usize = 200;
 
 /// A node, as the other nodes of its site see it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Presence {
     /// Its name, which is also that of its room.
+    #[n(0)]
     pub name: String,
     /// The TCP port of its API; 0 if other computers cannot reach it.
+    #[n(1)]
     pub http_port: u16,
     /// It runs with `--resident`.
+    #[n(2)]
     pub is_resident: bool,
     /// The station that it is tuned to: empty for the unnamed one, and `None` if it is off.
+    #[n(3)]
     pub station: Option<String>,
     /// What that station is doing.
+    #[n(4)]
     pub playback: Playback,
     /// Its loudspeaker; `None` if it plays no sound.
+    #[n(5)]
     pub speaker: Option<Speaker>,
     /// The digest of what it offers to the library; 0 if that is nothing.
+    #[n(6)]
     pub library: u64,
     /// It exists only to carry a station that was started from the library, which no room plays unless it is tuned to it.
+    #[n(7)]
     pub is_host: bool,
     /// Its clock.
+    #[n(8)]
     pub clock: ClockOffer,
     /// The digest of the timetable's sounds that it holds; 0 if it holds none.
+    #[n(9)]
     pub sounds: u64,
-    /// Its version of lanradio; empty for release 0.1.2, whose beacons end before this field.
-    #[serde(deserialize_with = "appended")]
+    /// Its version of lanradio.
+    #[n(10)]
     pub version: String,
-    /// The site that it belongs to; `None` for release 0.1.2, and until the node has met a resident.
-    #[serde(deserialize_with = "appended")]
+    /// The site that it belongs to; `None` until the node has met a resident.
+    #[n(11)]
     pub identity: Option<Identity>,
-    /// What is wrong at the node; empty for release 0.1.2.
-    #[serde(deserialize_with = "appended")]
+    /// What is wrong at the node.
+    #[n(12)]
     pub faults: Vec<Fault>,
-    /// The settings of its loudspeaker that [`Speaker`] has no field for. A missing one is at its default if a higher number is
-    /// listed, and otherwise unknown to its release.
-    #[serde(deserialize_with = "appended")]
+    /// The numbered settings of its loudspeaker that are fixed, or not at their default.
+    #[n(13)]
     pub settings: Vec<NumberedSetting>,
-    /// The digest of the rooms that it knows. Only an answer to a query has one, and none of 0.1.4 or earlier. It takes no space in
-    /// other beacons, but must be written always once another field follows it.
-    #[serde(deserialize_with = "appended", skip_serializing_if = "Option::is_none")]
+    /// The highest number of a setting that its release has.
+    #[n(14)]
+    pub last_setting: u8,
+    /// The digest of the rooms that it knows. Only an answer to a query has one.
+    #[n(15)]
     pub rooms_digest: Option<u64>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct NumberedSetting {
     /// Which setting it is. A name would make every beacon a tenth longer.
+    #[n(0)]
     pub number: u8,
     /// Its value, as the document would store it.
+    #[n(1)]
     pub value: Value,
     /// The speaker's own flag determines it.
+    #[n(2)]
     pub is_fixed: bool,
 }
 
 /// What a node's station is doing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Playback {
     /// It is not on air.
     #[default]
+    #[n(0)]
     Waiting,
     /// It is on air, and not known to be paused.
+    #[n(1)]
     Playing,
     /// It is paused.
+    #[n(2)]
     Paused,
 }
 
-/// A node's loudspeaker and its settings. This is a released format that cannot gain a field; see [`Presence::settings`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A node's loudspeaker and its settings. Further ones are in [`Presence::settings`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Speaker {
     /// Its id, which stays the same across restarts.
+    #[n(0)]
     pub id: SpeakerId,
     /// Its id was stored on hardware that may be another computer, so it gives way to any speaker with the same id.
+    #[n(1)]
     pub is_id_doubtful: bool,
     /// Somebody chose its name; otherwise it has that of its host.
+    #[n(2)]
     pub is_named: bool,
     /// Its volume.
+    #[n(3)]
     pub volume: Volume,
     /// The highest volume that it may be set to, in per cent.
+    #[n(4)]
     pub max_volume: u16,
     /// It plays this much later than the others.
+    #[n(5)]
     pub delay_us: i64,
     /// The part of the stereo signal that it plays.
+    #[n(6)]
     pub channel: Channel,
     /// The settings that its own flags determine.
+    #[n(7)]
     pub fixed: Fixed,
 }
 
 /// The settings of a speaker that the site cannot change.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Fixed {
     /// The name is fixed by `--name`.
+    #[n(0)]
     pub name: bool,
     /// The station is fixed by `--station` or `--group`, or because the node is a sender.
+    #[n(1)]
     pub station: bool,
     /// The delay is fixed by `--delay`.
+    #[n(2)]
     pub delay: bool,
     /// The channel is fixed by `--channel`.
+    #[n(3)]
     pub channel: bool,
 }
 
 /// The permanent id of a loudspeaker.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
 pub struct SpeakerId(pub u64);
 
 /// The part of the stereo signal that a speaker plays.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(rename_all = "lowercase")]
+#[cbor(index_only)]
 pub enum Channel {
     /// Both channels, each on its own side.
     #[default]
+    #[n(0)]
     Stereo,
     /// The mean of both, on both sides.
+    #[n(1)]
     Mono,
     /// The left channel, on both sides.
+    #[n(2)]
     Left,
     /// The right channel, on both sides.
+    #[n(3)]
     Right,
 }
 
@@ -152,7 +191,7 @@ impl Presence {
             && self.clock.is_valid()
             && self.faults.len() <= MAX_FAULTS
             && self.faults.iter().all(|fault| is_name(&fault.subject))
-            && postcard::to_slice(&self.settings, &mut [0; MAX_SETTINGS_BYTES]).is_ok()
+            && cbor::encode(&self.settings, Vec::new()).len() <= MAX_SETTINGS_BYTES
     }
 }
 

@@ -49,6 +49,7 @@ pub(crate) fn rooms(
     }
     warn_of_strangers(client);
     if !has_answer {
+        client.transport.warn_of_other_protocols(client.console);
         let interface = client.transport.interface().to_owned();
         client.note(&format!(
             "no lanradio answers on {interface} (see --interface)"

@@ -31,9 +31,9 @@ pub struct NowPlaying {
     pub album: String,
     /// The path of the artwork, which any computer of the site serves.
     pub cover: Option<String>,
-    /// The position at the time of the response or event; `None` if the leader runs an earlier release.
+    /// The position at the time of the response or event.
     pub position_ms: Option<u64>,
-    /// The length; `None` for a radio, for live sound, and if the leader runs an earlier release.
+    /// The length; `None` for a radio and for live sound.
     pub duration_ms: Option<u64>,
     /// Whether the position advances. It stands still during a pause, and while the station waits for its music.
     pub advancing: bool,
@@ -45,16 +45,9 @@ pub struct NowPlaying {
 impl NowPlaying {
     /// What the station with this name plays; `None` if that is nothing.
     pub(crate) fn of(station: Option<&str>, listed: &Listed) -> Option<NowPlaying> {
-        let listing = listed.listing();
         let (current, at) = listed.current();
         match current {
             Current::Nothing => None,
-            Current::Unknown if listing.title.is_empty() && listing.artist.is_empty() => None,
-            Current::Unknown => Some(NowPlaying {
-                title: sanitize(&listing.title),
-                artist: sanitize(&listing.artist),
-                ..NowPlaying::default()
-            }),
             Current::Song(song) => Some(NowPlaying {
                 title: sanitize(&song.title),
                 artist: sanitize(&song.artist),

@@ -64,6 +64,7 @@ fn check(Devices { devices, fixed, .. }: &Devices, room: &str, id: &str) -> Http
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::api::code::ErrorCode;
     use crate::output::device::listing::Device;
 
     #[test]

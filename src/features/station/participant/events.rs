@@ -55,16 +55,15 @@ impl Participant {
                 Some(event) if !is_bridge => self.handle_listener_event(event),
                 _ => {}
             },
-            EngineOutput::Unicast { to, message } => self.member.emit(MemberOutput::Unicast { to, message }),
+            EngineOutput::Unicast { to, message } => {
+                self.member.emit(MemberOutput::Unicast { to, message })
+            }
             EngineOutput::Multicast(output) => self.member.handle_multicast(output),
             EngineOutput::Attendance(change) => self.member.handle_attendance(change),
             EngineOutput::Ping(from, ping) => self.member.emit(MemberOutput::Pong(from, ping)),
             _ if is_bridge => {}
             EngineOutput::Prepare => self.member.emit(MemberOutput::PrepareSpeaker),
             EngineOutput::Player(decision) => self.play(decision),
-            EngineOutput::OtherRelease(error) => self.member.warn(format!(
-                "another computer on this network runs a different release of lanradio; update the older one ({error})"
-            )),
         }
     }
 

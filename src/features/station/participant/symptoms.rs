@@ -6,11 +6,10 @@ use std::time::Duration;
 use super::{Participant, quorum};
 use crate::features::station::member::stall::StallCause;
 use crate::output::device::desktop::Silence;
-use crate::output::speaker::RECORDED;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
 use lanradio_core::station::Node;
-use lanradio_wire::site::{ALL_SONGS, AT_THE_DEVICE, Cause};
+use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, at_port};
 
@@ -67,7 +66,7 @@ impl Participant {
             if self.reporter.has_unavailable_songs() {
                 symptoms.push(Cause::SongsUnavailable.into());
                 if is_unplayable(engine.node()) {
-                    symptoms.push(Symptom::about(Cause::SongsUnavailable, ALL_SONGS));
+                    symptoms.push(Cause::AllSongsUnavailable.into());
                 }
             }
             symptoms.extend(engine.attendance().missing(self.now).map(|absence| {
@@ -108,7 +107,7 @@ impl Participant {
         let player = engine.selector().player();
         let expects_sound = is_playing && !player.is_some_and(|player| player.is_station_idle());
         if self.speaker?.is_recorded {
-            Some(Symptom::about(Cause::NoDevice, RECORDED))
+            Some(Cause::DeviceRecorded.into())
         } else if self.speaker?.is_silent {
             Some(Cause::NoDevice.into())
         } else if report.totals.received == before {
@@ -116,9 +115,7 @@ impl Participant {
         } else if report.lately.concealed > 0 {
             Some(Cause::Dropouts.into())
         } else {
-            report
-                .suffers()
-                .then(|| Symptom::about(Cause::Dropouts, AT_THE_DEVICE))
+            report.suffers().then(|| Cause::DeviceDropouts.into())
         }
     }
 

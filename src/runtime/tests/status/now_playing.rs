@@ -5,7 +5,6 @@ use crate::features::site::request::GetSite;
 use crate::features::station::request::GetQueue;
 use crate::runtime::tests::{Flags, Id, World, flags, no_standby};
 use lanradio_wire::command::Change;
-use lanradio_wire::directory::song::Current;
 
 /// A sender and a standby on the station `bar`, and a room on another, 5 s after the start.
 fn cafe(files: &[&str]) -> (World, [Id; 3]) {
@@ -116,15 +115,4 @@ fn radio_has_no_length() {
     let (mut world, [_, _, hall]) = cafe(&["http://radio/jazz"]);
     assert_no_news(&mut world, hall);
     assert_eq!(playing(&mut world, hall).unwrap().duration_ms, None);
-}
-
-#[test]
-fn leader_of_an_earlier_release_gives_a_title_and_no_position() {
-    let (mut world, [sender, _, hall]) = cafe(&["alto"]);
-    let (leader, now) = (world[sender].addr, world.now);
-    let directory = &mut world[hall].services().transport.directory;
-    let listing = directory.listing_of("bar").unwrap().clone();
-    directory.handle_listing(listing, Current::Unknown, leader, now);
-    let song = playing(&mut world, hall).unwrap();
-    assert_eq!((&*song.title, song.position_ms), ("alto", None));
 }

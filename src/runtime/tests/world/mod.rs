@@ -3,6 +3,7 @@
 //! Each process runs the real [`Services`] and the real HTTP routes. Only what lies below them is replaced: the clocks, the sockets, the
 //! resident's disk, the encoders and the loudspeaker. The library's threads do not run, so tests set each node's catalog.
 
+mod dialect;
 mod host;
 mod http;
 #[path = "../../../../crates/core/tests/sim/simulator/links.rs"]
@@ -26,6 +27,7 @@ use crate::api::calls::{AnyCall, Envelope};
 use crate::api::error::RequestError;
 use crate::api::request::{Call, PendingResponse, Reply, Request};
 use crate::features::station::participant::{Role, Sources};
+pub(super) use dialect::Dialect;
 use host::Input;
 pub(super) use host::{Host, Tcp};
 use lanradio_core::station::random::Random;
@@ -99,6 +101,11 @@ impl World {
     /// Pulls a computer's network cable, or plugs it in again.
     pub(super) fn set_cut_off(&mut self, id: Id, is_cut_off: bool) {
         self[id].network = if is_cut_off { usize::MAX - id.0 } else { 0 };
+    }
+
+    /// Gives another protocol to a computer that has just been started.
+    pub(super) fn set_dialect(&mut self, id: Id, dialect: Dialect) {
+        self.network.dialects.insert(id.0, dialect);
     }
 
     /// Gives one of a computer's links a rate and a queue.

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::LATENCY;
+use super::dialect::Dialect;
 use super::host::Host;
 use super::links::{Direction, Links};
 use super::system::Sent;
@@ -16,15 +17,20 @@ pub(in super::super) struct Network {
     pub(super) links: Links,
     /// The interval of the access point's DTIM beacons, until which it holds multicast and broadcast.
     pub(in super::super) dtim: Option<Duration>,
+    /// The computers that have another protocol.
+    pub(super) dialects: BTreeMap<usize, Dialect>,
     /// The delayed datagrams with their recipients, by their time of arrival and a serial number.
     delayed: BTreeMap<(Instant, u64), (usize, Rc<Sent>)>,
     serial: u64,
 }
 
 impl Network {
-    pub(super) fn send(&mut self, sent: Sent, hosts: &mut [Host], now: Instant) {
+    pub(super) fn send(&mut self, mut sent: Sent, hosts: &mut [Host], now: Instant) {
         let from = hosts.iter().position(|host| host.addr == sent.from);
         let from = from.unwrap();
+        if let Some(dialect) = self.dialects.get(&from) {
+            sent.bytes = dialect.translate(&sent).into();
+        }
         let network = hosts[from].network;
         let bytes = sent.bytes.len() as u64;
         let uplink = (from, Direction::Up);
@@ -37,6 +43,9 @@ impl Network {
         let sent = Rc::new(sent);
         for (to, host) in hosts.iter_mut().enumerate() {
             if host.network != network || to == from || !host.is_addressed(&sent) {
+                continue;
+            }
+            if self.dialects.contains_key(&to) && !Dialect::understands(&sent) {
                 continue;
             }
             let passed_us = self

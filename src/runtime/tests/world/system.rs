@@ -46,12 +46,23 @@ pub(in super::super) struct Ether {
 pub(super) struct Sent {
     pub(super) from: SocketAddr,
     /// The group of its sender.
-    group: SocketAddr,
+    pub(super) group: SocketAddr,
     route: Route,
     pub(super) bytes: Rc<[u8]>,
 }
 
 impl Sent {
+    /// The channel and the address for which a station's datagram is sealed.
+    pub(super) fn destination(&self) -> (Channel, SocketAddr) {
+        match self.route {
+            Route::Media => (Channel::Media, self.group),
+            Route::Rtcp => (Channel::Rtcp, self.group),
+            Route::Control => (Channel::Control, self.group),
+            Route::To(to) | Route::Aside(to) => (Channel::Unicast, to),
+            Route::Broadcast | Route::Host(_) => (Channel::Directory, self.group),
+        }
+    }
+
     /// Whether it goes out by multicast or broadcast.
     pub(super) fn is_for_all(&self) -> bool {
         match self.route {

@@ -3,6 +3,7 @@
 mod api;
 mod arguments;
 mod connections;
+mod protocol;
 mod refusals;
 mod signatures;
 mod slow_peers;

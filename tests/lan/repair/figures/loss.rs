@@ -12,7 +12,7 @@ use crate::takeover::song::Song;
 const SONG_S: usize = 74;
 /// Repairs may have this many times the bytes of the packets that were lost.
 const MAX_OVERHEAD: f64 = 1.5;
-const RTP_HEADER_BYTES: usize = 32;
+const RTP_HEADER_BYTES: usize = 36;
 
 /// The effect of loss on three listeners without a copy.
 struct Outcome {

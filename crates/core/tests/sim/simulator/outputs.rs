@@ -20,7 +20,6 @@ impl World {
             match output {
                 EngineOutput::Node(output) => self.carry_out(number, output),
                 EngineOutput::Player(decision) => self.hosts[number].listen(&decision),
-                EngineOutput::OtherRelease(error) => panic!("our own message: {error}"),
                 EngineOutput::Unicast { to, message } => self.unicast(number, &to, &message),
                 EngineOutput::Multicast(multicast_health::Output::Report(told)) => {
                     self.count(

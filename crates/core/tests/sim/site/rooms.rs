@@ -302,10 +302,12 @@ fn setting_that_a_speaker_does_not_report_is_neither_shown_nor_changed() {
         is_fixed: false,
     };
     // The first list is that of a release without these settings. The second has values out of range, and a setting of a later release.
-    for settings in [Vec::new(), vec![entry(1, 11), entry(2, -11), entry(200, 1)]] {
+    let odd = vec![entry(1, 11), entry(2, -11), entry(200, 1)];
+    for (settings, last_setting) in [(Vec::new(), 0), (odd, 200)] {
         let hall = world.site(0).neighbours().next().unwrap();
         let (addr, process, mut presence) = (hall.addr, hall.process, hall.presence.clone());
         presence.settings = settings;
+        presence.last_setting = last_setting;
         let beacon = Body::Beacon(Beacon {
             route: Route::Group,
             wants_reply: false,

@@ -99,6 +99,7 @@ fn presence(n: usize) -> Presence {
         identity: None,
         faults: Vec::new(),
         settings: Vec::new(),
+        last_setting: 0,
         rooms_digest: None,
         name: format!("room{n}"),
         http_port: 1,
