@@ -47,10 +47,6 @@ pub enum RequestError {
     NoAnnouncement,
     #[error("this announcement is not playing or waiting")]
     NoSuchAnnouncement,
-    #[error(
-        "the leader runs an older lanradio that cannot cancel announcements; update that computer"
-    )]
-    CannotCancel,
     #[error(transparent)]
     Proposal(#[from] ProposalError),
     #[error(transparent)]
@@ -108,9 +104,6 @@ pub enum RequestError {
     /// The request can never succeed.
     #[error("{0}")]
     Invalid(String),
-    /// A node of an older release has refused a forwarded request as invalid, perhaps for a field that it does not know.
-    #[error("{0}")]
-    InvalidAtOlderNode(String),
     /// An error that is worded where it arises: in one route, or on another node.
     #[error("{why}")]
     Other { code: ErrorCode, why: String },
@@ -170,9 +163,6 @@ impl RequestError {
 
     /// The refusal of a request that this node has passed on. Older releases send no `code`.
     pub fn forwarded(status: u16, code: Option<ErrorCode>, why: String) -> RequestError {
-        if status == 400 && code.is_none() {
-            return RequestError::InvalidAtOlderNode(why);
-        }
         // The client has not sent the request that the other node saw, so statuses about its form or its password would mislead.
         let general = match status {
             400 | 404 | 429 => ErrorCode::of_status(status),
@@ -201,7 +191,6 @@ impl RequestError {
             Self::NoSuchRoom => ErrorCode::NoSuchRoom,
             Self::NoRooms => ErrorCode::NoRooms,
             Self::NoAnnouncement | Self::NoSuchAnnouncement => ErrorCode::NoAnnouncement,
-            Self::CannotCancel => ErrorCode::OutdatedNode,
             Self::Proposal(error) => code_of_proposal(*error),
             Self::Command(refusal) => code_of_command(*refusal),
             Self::Site(refusal) => code_of_site_edit(refusal),
@@ -225,7 +214,7 @@ impl RequestError {
             Self::AlreadyWished => ErrorCode::AlreadyWished,
             Self::WishNotWaiting => ErrorCode::SongNotQueued,
             Self::NotInChoice => ErrorCode::NotFound,
-            Self::Invalid(_) | Self::InvalidAtOlderNode(_) => ErrorCode::InvalidRequest,
+            Self::Invalid(_) => ErrorCode::InvalidRequest,
             Self::Other { code, .. } => *code,
             Self::TooManyRequests | Self::TooManyCommands => ErrorCode::Busy,
             Self::Timeout => ErrorCode::Timeout,

@@ -7,7 +7,7 @@ use simple_dns::{
     CLASS, Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, ResourceRecord, TYPE,
 };
 
-use super::records::{HOST_PREFIX, Records, UniqueName, write_plain_response};
+use super::records::{Records, UniqueName, write_plain_response};
 
 const HEADER_BYTES: usize = 12;
 /// The fields before the data of a record that has the root name: name, type, class, TTL and length.
@@ -193,15 +193,6 @@ impl Response {
         })
     }
 
-    /// True if the sender may be a node of release 0.1.1 that renames itself once it hears the announcement of `ours`.
-    pub fn yields_to(&self, ours: &Records) -> bool {
-        self.rivals(ours).any(|theirs| {
-            let own = ours.all().filter(|record| record.name == theirs.name);
-            let mut endpoints = own.filter_map(place).zip(place(theirs));
-            endpoints.any(|(own, theirs)| theirs.0.starts_with(HOST_PREFIX) && own < theirs)
-        })
-    }
-
     /// The response's records that are not also ours. Goodbyes and negative answers are left out, because they claim no name.
     fn rivals(&self, ours: &Records) -> impl Iterator<Item = &ResourceRecord<'static>> {
         let claims = self
@@ -214,16 +205,8 @@ impl Response {
     }
 }
 
-/// The host and port of an SRV record.
-pub(super) fn place(record: &ResourceRecord<'_>) -> Option<(String, u16)> {
-    match &record.rdata {
-        RData::SRV(at) => Some((at.target.to_string(), at.port)),
-        _ => None,
-    }
-}
-
 /// True if `copy` has less than half of the lifetime of our `original` left.
-pub(super) fn is_expiring(copy: &ResourceRecord<'_>, original: &ResourceRecord<'_>) -> bool {
+fn is_expiring(copy: &ResourceRecord<'_>, original: &ResourceRecord<'_>) -> bool {
     copy.ttl < original.ttl.div_ceil(2)
 }
 

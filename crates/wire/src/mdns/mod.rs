@@ -3,11 +3,9 @@
 //! [`Records`] writes the packets, and [`Message`] compares a received packet with those records. All records fit one packet, which
 //! answers every query about any of them. Nothing that other hosts announce is cached.
 
-mod legacy;
 mod message;
 mod records;
 
-pub use legacy::Reaction;
 pub use message::{Message, Query, Request, Response};
 pub use records::{Offer, Records, Service, UniqueName};
 

@@ -14,7 +14,7 @@ const PLAIN_TTL_S: u32 = 10;
 /// The length limit of an instance name. A label holds 63 bytes, and must leave room for the suffix " (256)".
 const MAX_INSTANCE_BYTES: usize = 57;
 /// The prefix of our host name. The computer's own name belongs to Avahi or Bonjour, which would see our records as a conflict.
-pub(super) const HOST_PREFIX: &str = "lanradio-";
+const HOST_PREFIX: &str = "lanradio-";
 
 /// One service of this computer.
 #[derive(Clone, Debug, PartialEq, Eq)]

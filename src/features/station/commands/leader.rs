@@ -66,11 +66,6 @@ impl Status {
         self
     }
 
-    /// Whether the leader runs 0.1.0 or 0.1.1. Sites came in the same release as the field `waiting`.
-    pub(crate) fn predates_sites(&self) -> bool {
-        self.station.waiting.is_none()
-    }
-
     /// Checks that at least `expected` listeners have sound.
     ///
     /// # Errors

@@ -6,7 +6,7 @@ use super::tables;
 use crate::api::endpoint::{Timeout, UNNAMED};
 use crate::features::site::commands::survey::{List, Survey};
 use crate::features::site::commands::table::brief_table;
-use crate::features::site::report::{Report, Speaker};
+use crate::features::site::report::Report;
 use crate::features::station::commands::leader::{Form, Status};
 use crate::features::timetable::report::MAX_DAYS;
 use crate::features::timetable::routes::{Period, SCHEDULE};
@@ -97,7 +97,7 @@ pub(crate) fn with_site(client: &mut CommandClient<'_>, status: &Status, form: F
     let status = status
         .clone()
         .without_missing(|name| speaks_for_itself(&survey.report, name));
-    let text = status.text_with(known_problems(&survey, status.predates_sites()), form);
+    let text = status.text_with(known_problems(&survey), form);
     let report = survey.report;
     if form != Form::Json {
         return tables::status(&report.timetable)
@@ -117,9 +117,8 @@ pub(crate) fn with_site(client: &mut CommandClient<'_>, status: &Status, form: F
 
 /// Whether this room is running and reports its own problems. A leader still misses a room that has come back on another station.
 fn speaks_for_itself(report: &Report, name: &str) -> bool {
-    let is_current = |speaker: &Speaker| speaker.online && !speaker.outdated;
     let mut rooms = report.rooms.iter();
-    rooms.any(|room| room.name == name && room.speakers.iter().all(is_current))
+    rooms.any(|room| room.name == name && room.speakers.iter().all(|speaker| speaker.online))
 }
 
 /// A line for each running room that does not play this station.
@@ -146,14 +145,10 @@ fn rooms_elsewhere(report: &Report, station: Option<&str>) -> String {
     }
 }
 
-/// The site's problems; `None` if there may be some, but none is known. A station that predates sites may have no site at all.
-fn known_problems(survey: &Survey, predates_sites: bool) -> Option<&[Problem]> {
+/// The site's problems; `None` if there may be some, but none is known.
+fn known_problems(survey: &Survey) -> Option<&[Problem]> {
     let problems = survey.report.problems.as_slice();
-    let is_complete = match survey.list {
-        List::Received => true,
-        List::NoNode => predates_sites,
-        List::Failed(_) => false,
-    };
+    let is_complete = survey.list == List::Received;
     (is_complete || !problems.is_empty()).then_some(problems)
 }
 
@@ -207,16 +202,15 @@ mod tests {
     }
 
     #[test]
-    fn empty_list_counts_only_if_it_was_received_or_there_is_no_site() {
-        for (list, predates_sites, is_known) in [
-            (List::Received, false, true),
-            (List::NoNode, true, true),
-            (List::NoNode, false, false),
-            (List::Failed("timed out".into()), true, false),
+    fn empty_list_counts_only_if_it_was_received() {
+        for (list, is_known) in [
+            (List::Received, true),
+            (List::NoNode, false),
+            (List::Failed("timed out".into()), false),
         ] {
             let report = Report::default();
             let survey = Survey { report, list };
-            let known = known_problems(&survey, predates_sites);
+            let known = known_problems(&survey);
             assert_eq!(known.is_some(), is_known, "{:?}", survey.list);
         }
     }
