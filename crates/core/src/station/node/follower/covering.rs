@@ -50,7 +50,7 @@ impl Follower {
                 }
                 let first = first_missing_pair(ctx, base)
                     .filter(|first| horizon.is_none_or(|last| *first <= last))?;
-                let at = self.missing_at(ctx, first)?;
+                let at = self.missing_at(ctx, first)?.max(self.held_until(ctx));
                 if ctx.now < at {
                     return Some(at);
                 }
@@ -77,27 +77,38 @@ impl Follower {
         }
     }
 
-    /// When this node should cover a frame; `None` if the frame is not planned.
+    /// When a frame counts as missing for this node; `None` if the frame is not planned.
     fn missing_at(&self, ctx: &NodeContext, index: FrameIndex) -> Option<Instant> {
-        // On a slow link, packets wait behind the music that this node is copying. They are not missing, whether they are the leader's or
-        // an earlier heir's, and covers would add to the congestion.
-        let queueing = ctx.session.copier.queueing_delay(ctx.now);
-        let queueing =
-            Some(queueing.min(self.buffer / MAX_QUEUEING_DIVISOR)).filter(|delay| *delay > FRAME);
         let delay = match self.cover_state {
             // A solo node has no leader to duplicate, and must leave no gap if the leader returns, so it does not wait an extra frame.
             CoverState::Solo(_) => GUARD,
             CoverState::Listening if ctx.session.plan.timeline.is_live_at(index) => {
                 COVERED_AFTER + GUARD
             }
-            _ => queueing.unwrap_or(FRAME) + GUARD,
+            _ => self.queueing(ctx).unwrap_or(FRAME) + GUARD,
         };
         let due = self.clock()?.local(ctx.session.plan.timeline.slot(index)?);
-        let mut at = due + delay;
-        if !ctx.has(Flaw::CoversBesideWinner) {
-            at = at.max(self.covers_from);
+        Some(due + delay + self.rank_delay(ctx))
+    }
+
+    /// The time before which this node covers nothing, because a new leader is about to send the overdue frames.
+    fn held_until(&self, ctx: &NodeContext) -> Instant {
+        if ctx.has(Flaw::CoversBesideWinner) {
+            return Instant::default();
         }
-        Some(at + queueing.unwrap_or(RANK_STEP) * ctx.rank() as u32)
+        self.covers_from + self.rank_delay(ctx)
+    }
+
+    /// How much longer this node waits than the first heir.
+    fn rank_delay(&self, ctx: &NodeContext) -> Duration {
+        self.queueing(ctx).unwrap_or(RANK_STEP) * ctx.rank() as u32
+    }
+
+    /// How long packets wait behind the music that this node is copying on a slow link, if that is longer than a frame. Such packets are not
+    /// missing, whether they are the leader's or an earlier heir's, and covers would add to the congestion.
+    fn queueing(&self, ctx: &NodeContext) -> Option<Duration> {
+        let queueing = ctx.session.copier.queueing_delay(ctx.now);
+        Some(queueing.min(self.buffer / MAX_QUEUEING_DIVISOR)).filter(|delay| *delay > FRAME)
     }
 
     fn begin_covering(&mut self, ctx: &mut NodeContext, first: FrameIndex) {
@@ -135,7 +146,8 @@ impl Follower {
         });
     }
 
-    /// Sends the overdue frames that nobody has sent, up to and including `until`. Returns when the next one is overdue.
+    /// Sends the overdue frames that nobody has sent, up to and including `until`, but at most a buffer of them. Returns when the
+    /// next one is overdue.
     fn send_missing(
         &mut self,
         ctx: &mut NodeContext,
@@ -152,8 +164,9 @@ impl Follower {
                 return None;
             }
             let at = self.missing_at(ctx, index)?;
-            if ctx.now < at {
-                return Some(at);
+            let sends_at = at.max(self.held_until(ctx));
+            if ctx.now < sends_at {
+                return Some(sends_at);
             }
             let plan = after_live.as_ref().unwrap_or(&ctx.session.plan.timeline);
             if ctx.now >= at + buffer {

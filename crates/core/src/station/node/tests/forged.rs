@@ -444,6 +444,35 @@ fn solo_frames_from_the_far_future_cause_at_most_a_buffer_of_covers() {
 }
 
 #[test]
+fn vote_request_to_a_solo_node_that_has_stalled_causes_at_most_a_buffer_of_covers() {
+    let mut pair = Pair::new();
+    let term = pair.leader.node.term().unwrap();
+    pair.heir.run_until(at_ms(1_400));
+    let before = pair.heir.log.len();
+    pair.heir.wake(at_ms(11_400));
+    pair.heir.now = at_ms(11_445);
+    // A granted vote holds the covers back for a moment, which must not make old frames count as new.
+    let ask = VoteRequest {
+        station: STATION,
+        node: NodeId(9 << 32),
+        term,
+        attempt: 1,
+        round: Round::Vote { counter: 2 },
+        rank: 0,
+        eligible: true,
+        plan: PlanDigest(1),
+        version: 1 << 40,
+        quorum: 1,
+    };
+    pair.forge(addr(7), &Message::Ask(ask));
+    assert_eq!(pair.heir.node.ctx.voter.counter(STATION), 2);
+    pair.heir.run_until(at_ms(11_465));
+    let outputs = pair.heir.log[before..].iter();
+    let frames = outputs.filter(|(_, output)| matches!(output, NodeOutput::Media(_)));
+    assert_eq!(frames.count(), 25);
+}
+
+#[test]
 fn new_leaders_first_heartbeat_is_rejected_if_too_far_ahead() {
     let ms = Duration::from_millis;
     // The leader falls silent, and another node claims to lead.
