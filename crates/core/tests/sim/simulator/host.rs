@@ -79,7 +79,7 @@ impl Frames for Shelf {
     ) -> Option<Vec<u8>> {
         let Recipe { music, voice, .. } = recipe(index);
         let music = match music {
-            frames::Sound::Stored(asset, k) => asset.address(k),
+            frames::Sound::Stored(asset, k) => (asset.id(), k),
             frames::Sound::Live(k) => (OnAir::Live.id(), k),
             frames::Sound::Silence => (OnAir::Silence.id(), 0),
         };
@@ -139,7 +139,7 @@ pub(crate) type Sound = (u32, u64);
 /// Where a node's plan expects the packet of a frame.
 pub(crate) fn place(node: &Node, index: FrameIndex) -> Option<(TrackId, u64)> {
     let (asset, k) = node.plan().timeline.packet_at(index)?;
-    Some(asset.address(k))
+    Some((asset.id(), k))
 }
 
 /// A local clock, with an offset and a drift in ppm.
@@ -349,7 +349,7 @@ pub(crate) fn config(number: usize, lives: u32, seed: u64) -> Config {
     let mut random = Random::new(seed << 16 ^ (number as u64) << 8 ^ u64::from(lives));
     let id = random.bits();
     Config {
-        node: NodeId::current(id),
+        node: NodeId(id),
         name: format!("host {number}"),
         station: StationId(id as u32),
         sends: false,
