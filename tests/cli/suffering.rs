@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use lanradio::wire::control::{Hello, Message};
-use lanradio::wire::report::{Bursts, Cuts, Lately, NodeReport, Report, Totals};
+use lanradio::wire::report::{Bursts, Lately, NodeReport, Report, Totals};
 use lanradio::wire::{NodeId, StationId};
 use serde_json::Value;
 use testkit::{Process, Studio, TIMEOUT, named};
@@ -202,12 +202,15 @@ fn status_shows_a_listeners_cuts() {
     sender.wait_event("track");
     let attic = FakeListener::new(&studio, &status(&studio)["station"], 7 << 32, "attic");
     let _guard = attic.start_hellos();
-    attic.report(0, 0);
-    attic.send(&Message::Cuts(Cuts {
+    attic.send(&Message::Report(Box::new(NodeReport {
         station: attic.station,
         node: attic.id,
-        total: 3,
-    }));
+        report: Report {
+            listens: true,
+            cuts: 3,
+            ..Report::default()
+        },
+    })));
     status_when(&studio, |status| {
         let nodes = status["nodes"].as_array().unwrap();
         nodes

@@ -13,8 +13,8 @@ use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
 use lanradio::wire::relay::Relaying;
 use lanradio::wire::repair::{Nack, Repair};
-use lanradio::wire::report::{Bursts, Cuts, Lately, NodeReport, RepairTimes, Report, Timing};
-use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange};
+use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
+use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange, Weight};
 use lanradio::wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
 use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 
@@ -188,12 +188,14 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
             node,
             number: 0x1234_5678_9abc_def0,
             change: VolumeChange::By(-10),
+            weight: Some(Weight(80)),
         })
         .to_bytes(),
         Message::Loudness(Loudness {
             station,
             node,
             number: Some(0x1234_5678_9abc_def0),
+            weight: Some(Weight(80)),
             volume: Volume {
                 percent: 60,
                 is_muted: false,
@@ -283,12 +285,6 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
             listens: true,
         })
         .to_bytes(),
-        Message::Cuts(Cuts {
-            station,
-            node,
-            total: 3,
-        })
-        .to_bytes(),
     ]
 }
 
@@ -355,7 +351,6 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Subscription(_)) => "subscription",
             Ok(Message::Frame(_)) => "frame",
             Ok(Message::Forwarded(_)) => "forwarded",
-            Ok(Message::Cuts(_)) => "cuts",
             Err(error) => error.reason(),
         })
         .collect();
@@ -369,7 +364,6 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "control_too_long",
         "control_unknown",
         "control_version",
-        "cuts",
         "done",
         "heartbeat",
         "held",

@@ -19,8 +19,8 @@ use super::protocol::{Family, PROTOCOL};
 use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
-use super::report::{Cuts, NodeReport};
-use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange};
+use super::report::NodeReport;
+use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange, Weight};
 use super::subscription::{Forwarded, Subscribe, Subscription};
 
 /// The size limit of a control datagram, which fits every MTU without fragmentation. One that carries a media packet may be up to
@@ -116,9 +116,6 @@ pub enum Message {
     /// Group messages of other nodes, passed on by the leader.
     #[n(26)]
     Forwarded(#[n(0)] Forwarded),
-    /// A listener's count of cuts, to the leader.
-    #[n(27)]
-    Cuts(#[n(0)] Cuts),
 }
 
 /// How far a node has copied one owner's tracks. It is sent when that is further than the node's hello reports for all tracks.
@@ -321,7 +318,7 @@ impl ControlError {
 
 impl Message {
     /// How many variants this release knows.
-    const VARIANTS: u32 = 28;
+    const VARIANTS: u32 = 27;
     /// The variants that carry a media packet, and so may be longer than the others.
     const WITH_MEDIA: [u32; 2] = [7, 25];
 
@@ -363,6 +360,7 @@ impl Message {
                 Err(ControlError::Range(what))
             }
         };
+        let is_weight = |weight: Option<Weight>| weight.is_none_or(|weight| weight.0 <= MAX_VOLUME);
         match self {
             Message::Hello(hello) => within(hello.name.len() <= MAX_NAME_BYTES, "name"),
             Message::Report(message) => message.report.check().map_err(ControlError::Range),
@@ -376,7 +374,7 @@ impl Message {
             Message::Stale(_) | Message::Repair(_) | Message::Probe(_) | Message::Done(_) => Ok(()),
             Message::Held(_) | Message::Goodbye(_) | Message::Ping(_) | Message::Lead(_) => Ok(()),
             Message::Subscribe(_) | Message::Subscription(_) => Ok(()),
-            Message::Frame(_) | Message::Forwarded(_) | Message::Cuts(_) => Ok(()),
+            Message::Frame(_) | Message::Forwarded(_) => Ok(()),
             Message::Relaying(relaying) => {
                 within(relaying.target.len() <= MAX_TARGET_BYTES, "target")
             }
@@ -393,14 +391,19 @@ impl Message {
                     "name",
                 )
             }
-            Message::Loudness(loudness) => within(loudness.volume.percent <= MAX_VOLUME, "volume"),
-            Message::SetVolume(asked) => match asked.change {
-                VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => {
-                    within(percent <= MAX_VOLUME, "volume")
-                }
-                VolumeChange::By(percent) => within(percent.unsigned_abs() <= MAX_VOLUME, "volume"),
-                VolumeChange::Mute(_) => Ok(()),
-            },
+            Message::Loudness(loudness) => {
+                within(is_weight(loudness.weight), "weight")?;
+                within(loudness.volume.percent <= MAX_VOLUME, "volume")
+            }
+            Message::SetVolume(asked) => {
+                within(is_weight(asked.weight), "weight")?;
+                let percent = match asked.change {
+                    VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => percent,
+                    VolumeChange::By(step) => step.unsigned_abs(),
+                    VolumeChange::Mute(_) => 0,
+                };
+                within(percent <= MAX_VOLUME, "volume")
+            }
             Message::Hush(hush) => within(hush.from.0.max(hush.until.0) <= limit, "frames"),
             Message::Command(command) => match command.change {
                 Change::Seek(frame) => within(frame < limit, "seek"),
@@ -576,9 +579,17 @@ mod tests {
                 beat.run = Some(run);
             })
         };
+        let heavy = Message::SetVolume(SetVolume {
+            station: StationId(9),
+            node: NodeId(1),
+            number: 1,
+            change: VolumeChange::To(1),
+            weight: Some(Weight(MAX_VOLUME + 1)),
+        });
         let long_text = "t".repeat(MAX_TEXT_BYTES + 1);
         let table = [
             ("empty", vec![], ControlError::Empty),
+            ("weight", unchecked(&heavy), ControlError::Range("weight")),
             ("protocol 3", b"LRC\x03".into(), ControlError::Protocol(3)),
             (
                 "too long",

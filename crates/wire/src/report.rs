@@ -39,20 +39,6 @@ pub struct NodeReport {
     pub report: Report,
 }
 
-/// A listener's count of cuts, which follows each of its reports once there has been one. [`Report`] is released, and cannot grow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
-pub struct Cuts {
-    /// The listener's station.
-    #[n(0)]
-    pub station: StationId,
-    /// The listener.
-    #[n(1)]
-    pub node: NodeId,
-    /// How often its sound was cut to get back in step.
-    #[n(2)]
-    pub total: u32,
-}
-
 /// A node's reception and playback health.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Report {
@@ -86,6 +72,9 @@ pub struct Report {
     /// Its synchronisation error and drift; `None` while it plays nothing, or has not measured them yet.
     #[n(9)]
     pub timing: Option<Timing>,
+    /// How often its sound was cut to get back in step, since the node started.
+    #[n(10)]
+    pub cuts: u32,
 }
 
 impl Report {
@@ -346,6 +335,7 @@ mod tests {
                 sync_us: i32::MIN,
                 drift_ppb: i32::MAX,
             }),
+            cuts: u32::MAX,
         }
     }
 
@@ -353,7 +343,7 @@ mod tests {
     fn the_largest_report_fits_in_a_datagram_many_times() {
         let message = message(largest().bounded());
         let bytes = message.to_bytes();
-        assert!(bytes.len() <= 247, "{} bytes", bytes.len());
+        assert!(bytes.len() <= 255, "{} bytes", bytes.len());
         assert_eq!(Message::parse(&bytes), Ok(message));
     }
 
@@ -444,9 +434,10 @@ mod tests {
                 sync_us: -1_200,
                 drift_ppb: 300_000,
             }),
+            cuts: 2,
         };
         let bytes = message(report).to_bytes();
-        assert!(bytes.len() <= 87, "{} bytes", bytes.len());
+        assert!(bytes.len() <= 91, "{} bytes", bytes.len());
     }
 
     #[test]

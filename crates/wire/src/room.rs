@@ -35,12 +35,15 @@ pub struct SetVolume {
     /// The requesting node.
     #[n(1)]
     pub node: NodeId,
-    /// Identifies this command. It is random, and may carry a [`Weight`].
+    /// Identifies this command. It is random.
     #[n(2)]
     pub number: u64,
     /// The requested change.
     #[n(3)]
     pub change: VolumeChange,
+    /// The room's weight, if all rooms are changed together.
+    #[n(4)]
+    pub weight: Option<Weight>,
 }
 
 /// A change to a volume.
@@ -70,7 +73,7 @@ pub struct Loudness {
     /// The room's node.
     #[n(1)]
     pub node: NodeId,
-    /// The command that is answered, or else the command with a [`Weight`] that set this volume.
+    /// The command that is answered, if any.
     #[n(2)]
     pub number: Option<u64>,
     /// The room's current volume.
@@ -79,31 +82,18 @@ pub struct Loudness {
     /// The room has audible gaps, or no sound at all.
     #[n(4)]
     pub suffers: bool,
+    /// The room's weight, if its volume comes from a change of all rooms.
+    #[n(5)]
+    pub weight: Option<Weight>,
 }
 
 /// A room's weight in the balance between rooms: its volume in per cent when the balance was last set.
 ///
-/// When all rooms are changed together, the weight travels in the number of each [`SetVolume`], and the room repeats that number in
-/// every [`Loudness`] until it is changed on its own. Legacy nodes treat the number as opaque, whereas they would warn about a new
-/// message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// When all rooms are changed together, each [`SetVolume`] has the room's weight, and the room repeats it in every [`Loudness`] until it is
+/// changed on its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
 pub struct Weight(pub u16);
-
-impl Weight {
-    /// The top 24 bits of a number that carries a weight. One random number in 20 million passes for such a number.
-    const TAG: u64 = 0xba_1a_ce;
-
-    /// A command number: the tag, 8 bits of weight, and `random`.
-    pub fn to_number(self, random: u32) -> u64 {
-        Weight::TAG << 40 | u64::from(self.0.min(MAX_VOLUME)) << 32 | u64::from(random)
-    }
-
-    /// The weight in a command number, if it carries one.
-    pub fn from_number(number: u64) -> Option<Weight> {
-        let percent = u16::from((number >> 32) as u8);
-        (number >> 40 == Weight::TAG && percent <= MAX_VOLUME).then_some(Weight(percent))
-    }
-}
 
 /// Splits a change for all rooms into one change for each of `volumes`. An absolute volume applies to the loudest room, and the others keep
 /// their proportion to it.
@@ -134,18 +124,6 @@ pub fn together(volumes: &[Volume], change: VolumeChange) -> Vec<VolumeChange> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_tagged_numbers_carry_a_weight() {
-        assert_eq!(Weight(200).to_number(7), 0xba1a_cec8_0000_0007);
-        assert_eq!(
-            Weight::from_number(0xba1a_cec8_0000_0007),
-            Some(Weight(200))
-        );
-        for number in [0, 7, u64::MAX, 0xba1a_cec9_0000_0007] {
-            assert_eq!(Weight::from_number(number), None, "{number:x}");
-        }
-    }
 
     #[test]
     fn group_volume_change_keeps_the_proportions_between_rooms() {

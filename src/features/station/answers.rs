@@ -80,6 +80,7 @@ pub(crate) fn volume_plan(
         number: one.number,
         room: Some(one.room.to_string()),
         change: one.change,
+        weight: one.weight,
     });
     VolumePlan::Commands(commands.collect())
 }

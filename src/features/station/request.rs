@@ -12,7 +12,7 @@ use lanradio_catalog::SongId;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_wire::command::Change;
-use lanradio_wire::room::VolumeChange;
+use lanradio_wire::room::{VolumeChange, Weight};
 use lanradio_wire::{PlanDigest, Slot, StationId, TrackId};
 
 /// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
@@ -227,6 +227,8 @@ pub struct ChangeVolume {
     pub room: Option<String>,
     /// The change to make.
     pub change: VolumeChange,
+    /// The room's weight, if all rooms are changed together.
+    pub weight: Option<Weight>,
 }
 
 impl Request for ChangeVolume {

@@ -128,7 +128,7 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
             }
         };
     let me = node.config();
-    let own_health = health(Some((&node.report(), 0.0)), node.cuts());
+    let own_health = health(Some((&node.report(), 0.0)));
     let own = describe(
         me.node,
         &me.name,
@@ -142,7 +142,7 @@ fn nodes(view: &NodeView<'_>, leader: NodeId) -> Vec<NodeStatus> {
         // Only the leader receives reports. Those of a former leader are stale.
         let report = peer.report.as_ref().filter(|_| node.term().is_some());
         let report = report.map(|(report, at)| (report, view.now.since(*at).as_secs_f64()));
-        let health = health(report, peer.cuts);
+        let health = health(report);
         describe(
             id,
             &peer.name,

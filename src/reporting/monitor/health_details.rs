@@ -182,7 +182,13 @@ mod tests {
 
     #[test]
     fn each_kind_of_figure_has_its_line() {
-        let said = lines(&health(Some((&suffering(), 1.0)), 1));
+        let said = lines(&health(Some((
+            &Report {
+                cuts: 1,
+                ..suffering()
+            },
+            1.0,
+        ))));
         let expected = "    frames         30412 received, 3710 repaired
     repaired       12 from its own copy, 3600 by unicast, 98 by multicast
     repaired in    4.2 ms (median), 34 ms (99th percentile)
@@ -195,10 +201,10 @@ mod tests {
 
     #[test]
     fn zero_and_unreported_figures_are_left_out() {
-        let none = health(Some((&Report::default(), 1.0)), 0);
+        let none = health(Some((&Report::default(), 1.0)));
         let old = serde_json::from_value(json!({"name": "bar", "loss_bursts": {"1": 0, "x": 7}}))
             .unwrap();
-        for node in [none, old, health(None, 0)] {
+        for node in [none, old, health(None)] {
             assert_eq!(lines(&node), "", "{node:?}");
         }
         let one = serde_json::from_value(json!({"repaired_by": {"unicast": 1}})).unwrap();
@@ -217,7 +223,13 @@ mod tests {
         report.totals.repaired_by_replica = 1 << 47;
         report.totals.repaired_by_unicast = 1 << 47;
         report.totals.repaired_by_multicast = 1 << 47;
-        let said = lines(&health(Some((&report.bounded(), 1.0)), u32::MAX));
+        let said = lines(&health(Some((
+            &Report {
+                cuts: u32::MAX,
+                ..report.bounded()
+            },
+            1.0,
+        ))));
         for line in said.lines() {
             assert!(line.chars().count() <= COLUMNS, "{line}");
         }

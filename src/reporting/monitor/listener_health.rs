@@ -117,8 +117,8 @@ fn percent(value: f64) -> String {
     }
 }
 
-/// A node's health for `GET /status`, from its latest report with its age in seconds, and from its count of cuts.
-pub(crate) fn health(report: Option<(&Report, f64)>, cuts: u32) -> Health {
+/// A node's health for `GET /status`, from its latest report with its age in seconds.
+pub(crate) fn health(report: Option<(&Report, f64)>) -> Health {
     let Some((report, age_s)) = report else {
         return Health {
             fares: Some("has not reported yet".into()),
@@ -131,7 +131,7 @@ pub(crate) fn health(report: Option<(&Report, f64)>, cuts: u32) -> Health {
             .map(|percent| (percent * 100.0).round() / 100.0)
     };
     Health {
-        counters: Counters::of(report, cuts.into()),
+        counters: Counters::of(report),
         replica_percent: Some(report.replica_percent),
         buffer_ms: Some(report.buffer_ms),
         listens: Some(report.listens),
@@ -192,7 +192,7 @@ mod tests {
     use lanradio_wire::report::{Bursts, RepairTimes, Timing};
 
     fn report_json(report: Option<&Report>, age_s: Option<f64>) -> Value {
-        json!(health(report.zip(age_s), 0))
+        json!(health(report.zip(age_s)))
     }
 
     fn lately(frames: u32, missed: u32, concealed: u32, late: u32) -> Report {

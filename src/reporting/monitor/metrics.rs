@@ -196,10 +196,9 @@ pub(crate) fn text(engine: &Engine, rejected: BTreeMap<&str, u64>, now: Instant)
             .filter_map(|(labels, (_, report))| Some((labels.clone(), of(report)?)));
         family(&mut out, name, help, samples);
     }
-    let cuts = reports.iter().map(|(labels, (id, _))| {
-        let total = node.roster().get(*id).map_or(node.cuts(), |peer| peer.cuts);
-        (labels.clone(), f64::from(total))
-    });
+    let cuts = reports
+        .iter()
+        .map(|(labels, (_, report))| (labels.clone(), f64::from(report.cuts)));
     let help = "Cuts in the sound that brought the listener back in step.";
     family(&mut out, "cuts_total", help, cuts);
     let unicast = reports.into_iter().filter_map(|(labels, (id, _))| {

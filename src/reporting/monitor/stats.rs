@@ -10,10 +10,9 @@ use lanradio_wire::report::Lately;
 
 /// The fields of the `stats` event, which is written once a second: the totals since the start, the buffer's state, and the leader.
 pub fn stats_json(statistics: &Statistics, state: StatsState) -> Value {
-    let mut stats = json!(Counters::of(
-        &statistics.report(Lately::default()),
-        statistics.cuts
-    ));
+    let mut counters = Counters::of(&statistics.report(Lately::default()));
+    counters.cuts = Some(statistics.cuts);
+    let mut stats = json!(counters);
     let more = json!({
         "rejected_by": statistics.rejected,
         "buffer_ms": state.buffer_ms,

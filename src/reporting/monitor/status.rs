@@ -358,7 +358,7 @@ pub(crate) struct RepairedBy {
 }
 
 impl Counters {
-    pub(crate) fn of(report: &Report, cuts: u64) -> Counters {
+    pub(crate) fn of(report: &Report) -> Counters {
         let totals = &report.totals;
         let repair = report.repair;
         let bursts = BURST_BUCKETS
@@ -379,7 +379,7 @@ impl Counters {
             duplicate: Some(totals.duplicate),
             reordered: Some(totals.reordered),
             underruns: Some(totals.underruns),
-            cuts: Some(cuts),
+            cuts: Some(report.cuts.into()),
             rejected: Some(totals.rejected),
             loss_bursts: Some(bursts.collect()),
             longest_burst: Some(report.longest_burst),

@@ -217,7 +217,7 @@ mod tests {
     }
 
     fn node(name: &str, role: &str, report: Option<&Report>) -> Value {
-        let mut node = json!(health(report.zip(Some(1.0)), 0));
+        let mut node = json!(health(report.zip(Some(1.0))));
         for (field, value) in [("name", name), ("role", role)] {
             node[field] = value.into();
         }

@@ -217,6 +217,7 @@ impl Link {
                     number,
                     room,
                     change,
+                    weight: None,
                 })
                 .await?;
             }

@@ -71,6 +71,7 @@ fn respond(call: MockCall) {
                     number,
                     room,
                     change,
+                    weight: None,
                 }]))
             })
         }

@@ -27,8 +27,6 @@ const JITTER: RangeInclusive<u64> = 800..=1_200;
 #[derive(Debug, Default)]
 pub(super) struct Reporter {
     report: Option<Report>,
-    /// How often this node's sound was cut to get back in step. The count is sent along with the report.
-    pub(super) cuts: u32,
     leader: Option<NodeId>,
     early_reports_left: u8,
     /// When the last report was sent, or the leader changed.

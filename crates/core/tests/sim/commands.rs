@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use lanradio_core::engine::RoomCommand;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
 use lanradio_wire::room::{Volume, VolumeChange};
@@ -135,7 +136,15 @@ fn volume_command_from_another_room_is_applied_once() {
             let number = world.random.bits();
             let now = world.hosts[asks].clock.local(world.now_us);
             let asked = &mut world.hosts[asks].engine;
-            asked.handle_volume(number, node, change, now);
+            asked.handle_volume(
+                RoomCommand {
+                    room: node,
+                    number,
+                    change,
+                    weight: None,
+                },
+                now,
+            );
             world.wake_if_awake(asks);
             world.run_for(3 * SECOND);
             assert_eq!(world.outcomes.get(&number), Some(&Ok(())), "{seed} {asks}");

@@ -11,6 +11,7 @@ use crate::features::station::request::{
 use crate::features::station::status::status;
 use crate::features::station::view::NodeView;
 use crate::reporting::monitor::metrics;
+use lanradio_core::engine::RoomCommand;
 use lanradio_core::station::queue;
 use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::control::EndReason;
@@ -151,6 +152,7 @@ impl Member {
             number,
             room,
             change,
+            weight,
         }: ChangeVolume,
         now: Instant,
     ) -> Result<u64, RequestError> {
@@ -162,7 +164,15 @@ impl Member {
                 .ok_or(RequestError::NoSuchRoom)?,
             None => engine.node().config().node,
         };
-        let is_accepted = engine.handle_volume(number, room, change, now);
+        let is_accepted = engine.handle_volume(
+            RoomCommand {
+                room,
+                number,
+                change,
+                weight,
+            },
+            now,
+        );
         is_accepted
             .then_some(number)
             .ok_or(RequestError::TooManyCommands)

@@ -4,6 +4,7 @@
 
 use super::{Participant, Role};
 use crate::features::station::member::MemberOutput;
+use lanradio_core::engine::RoomCommand;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
@@ -49,12 +50,13 @@ impl Participant {
         let engine = &mut self.member.engine;
         let now = self.now;
         if let Some(volume) = engine.node().volume() {
-            engine.handle_volume(
+            let command = RoomCommand {
+                room: engine.node().config().node,
                 number,
-                engine.node().config().node,
-                change(volume.is_muted),
-                now,
-            );
+                change: change(volume.is_muted),
+                weight: None,
+            };
+            engine.handle_volume(command, now);
             return;
         }
         let others = engine
@@ -68,7 +70,7 @@ impl Participant {
         }
         let change = change(volumes.iter().all(|volume| volume.is_muted));
         for command in engine.plan_all_rooms(number, change) {
-            engine.handle_volume(command.number, command.room, command.change, now);
+            engine.handle_volume(command, now);
         }
     }
 }

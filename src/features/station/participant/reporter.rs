@@ -122,11 +122,10 @@ impl Reporter {
             timing: player
                 .and(in_step(cx.member, cx.speaker))
                 .map(InStep::timing),
+            cuts: u32::try_from(statistics.cuts).unwrap_or(u32::MAX),
             ..statistics.report(lately)
         };
-        let engine = &mut cx.member.engine;
-        engine.set_report(report);
-        engine.set_cuts(u32::try_from(statistics.cuts).unwrap_or(u32::MAX));
+        cx.member.engine.set_report(report);
     }
 
     fn report_unavailable(&mut self, cx: &mut Context<'_>) {

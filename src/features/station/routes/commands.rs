@@ -335,6 +335,7 @@ impl Command for SetVolume {
                     number,
                     room,
                     change,
+                    weight: None,
                 })
                 .await
             }

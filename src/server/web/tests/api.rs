@@ -59,6 +59,7 @@ fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
         number,
         room: Some(NodeId(room).to_string()),
         change,
+        weight: None,
     };
     let server = serve(Limits::default(), move |call| match call {
         MockCall::Station(StationCall::PlanVolumes(call)) => call.respond(|request| {

@@ -5,11 +5,11 @@ use crate::station::plan_error::PlanError;
 use crate::station::queue::ProposalError;
 use crate::station::replication::{PlanRequest, Transfer};
 use crate::station::room::RoomCommand;
+use lanradio_wire::PlanDigest;
 use lanradio_wire::command::Change;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{NodeId, PlanDigest};
 
 impl Engine {
     /// Submits a local user's change to the queue. `number` is the command's random id.
@@ -20,14 +20,8 @@ impl Engine {
     }
 
     /// Like `handle_command`, for the volume of a room, which may be this one.
-    pub fn handle_volume(
-        &mut self,
-        number: u64,
-        room: NodeId,
-        change: VolumeChange,
-        now: Instant,
-    ) -> bool {
-        self.node.handle_volume(number, room, change, now)
+    pub fn handle_volume(&mut self, command: RoomCommand, now: Instant) -> bool {
+        self.node.handle_volume(command, now)
     }
 
     /// Returns the commands for `handle_volume` that change the volume of all rooms and keep their balance. `change` applies to the loudest

@@ -35,11 +35,6 @@ impl Engine {
         self.node.set_report(report);
     }
 
-    /// Sets how often this node's sound has been cut to get back in step.
-    pub fn set_cuts(&mut self, total: u32) {
-        self.node.set_cuts(total);
-    }
-
     /// Sets whether this node may still produce sound that is not in the queue.
     pub fn set_staying(&mut self, stays: bool) {
         self.node.set_staying(stays);

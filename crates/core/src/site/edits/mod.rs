@@ -198,7 +198,7 @@ impl<'a> Editor<'a> {
         for (speaker, command) in speakers.into_iter().zip(weights.plan(0, &rooms, change)) {
             let mut columns = self.volume_columns(speaker, command.change);
             if !matches!(change, VolumeChange::Mute(_)) {
-                let weight = Weight::from_number(command.number).map(|weight| number(weight.0));
+                let weight = command.weight.map(|weight| number(weight.0));
                 columns.push((schema::WEIGHT, weight));
             }
             self.set(speaker, columns);

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use super::{Event, Node, NodeContext};
 use crate::station::planner::heard_song;
-use lanradio_wire::NodeId;
+use crate::station::room::RoomCommand;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
 use lanradio_wire::control::Message;
-use lanradio_wire::room::{SetVolume, VolumeChange};
+use lanradio_wire::room::SetVolume;
 use lanradio_wire::time::Instant;
 
 /// The interval at which a command is repeated.
@@ -39,7 +39,7 @@ enum Request {
     /// For the leader.
     Queue(Change),
     /// For this room.
-    Room(NodeId, VolumeChange),
+    Room(RoomCommand),
 }
 
 impl Outbox {
@@ -73,17 +73,12 @@ impl Node {
     }
 
     /// Like `handle_command`, for the volume of a room, which may be this one.
-    pub(crate) fn handle_volume(
-        &mut self,
-        number: u64,
-        room: NodeId,
-        change: VolumeChange,
-        now: Instant,
-    ) -> bool {
-        let is_taken = self.enqueue(number, Request::Room(room, change), now);
-        if room == self.ctx.config.node {
+    pub(crate) fn handle_volume(&mut self, command: RoomCommand, now: Instant) -> bool {
+        let number = command.number;
+        let is_taken = self.enqueue(number, Request::Room(command), now);
+        if command.room == self.ctx.config.node {
             let outcome = self
-                .apply_volume(number, change)
+                .apply_volume(command)
                 .then_some(())
                 .ok_or(Refusal::NoRoom);
             self.ctx.answer_own(number, outcome);
@@ -163,7 +158,12 @@ impl Node {
                         change,
                     }),
                 ),
-                Request::Room(room, change) => {
+                Request::Room(RoomCommand {
+                    room,
+                    change,
+                    weight,
+                    ..
+                }) => {
                     let to = self.ctx.session.roster.get(room).map(|peer| peer.addr);
                     (
                         to,
@@ -172,6 +172,7 @@ impl Node {
                             node,
                             number,
                             change,
+                            weight,
                         }),
                     )
                 }

@@ -45,7 +45,6 @@ impl Node {
             Message::Done(done) => self.handle_done(done),
             Message::SetVolume(command) => self.handle_set_volume(from, command),
             Message::Loudness(loudness) => self.handle_loudness(from, loudness),
-            Message::Cuts(cuts) if cuts.station == station => roster.handle_cuts(cuts, from),
             Message::Held(held) if held.station == station => {
                 roster.handle_held(held, from, self.ctx.now)
             }

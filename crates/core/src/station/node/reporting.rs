@@ -5,22 +5,11 @@ use std::net::SocketAddr;
 use super::roles::Role;
 use super::{Node, NodeContext};
 use crate::station::rejections::Rejection;
-use lanradio_wire::NodeId;
 use lanradio_wire::control::Message;
-use lanradio_wire::report::{Cuts, NodeReport, Report};
+use lanradio_wire::report::{NodeReport, Report};
 use lanradio_wire::time::Instant;
 
 impl Node {
-    /// Sets how often this node's sound has been cut to get back in step. The count is sent with the next report.
-    pub(crate) fn set_cuts(&mut self, total: u32) {
-        self.ctx.reporter.cuts = total;
-    }
-
-    /// The count from the last call of `set_cuts`.
-    pub fn cuts(&self) -> u32 {
-        self.ctx.reporter.cuts
-    }
-
     /// Sends the report and the room's volume if they are due. Returns the next deadline.
     pub(super) fn tick_reporting(&mut self) -> Option<Instant> {
         let (addr, leader) = match &self.role {
@@ -45,25 +34,10 @@ impl Node {
                 };
                 self.ctx
                     .send_control(addr, Message::Report(Box::new(report)));
-                if leader.is_some_and(NodeId::is_current) {
-                    self.send_cuts(addr);
-                }
             }
             self.ctx.announce_volume();
         }
         self.ctx.reporter.poll_timeout(&self.ctx.session.roster)
-    }
-
-    /// Sends the count of cuts. A count of 0 is left out, because a leader of release 0.1.2 counts this message as unknown.
-    fn send_cuts(&mut self, leader: Option<SocketAddr>) {
-        let cuts = Cuts {
-            station: self.ctx.config.station,
-            node: self.ctx.config.node,
-            total: self.ctx.reporter.cuts,
-        };
-        if cuts.total > 0 {
-            self.ctx.send_control(leader, Message::Cuts(cuts));
-        }
     }
 
     /// Sets this node's health report, for its leader and for status queries. Values out of range are clamped.

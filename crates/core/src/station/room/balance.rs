@@ -13,15 +13,17 @@ use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
 /// The number of rooms at which absent ones are forgotten: twice the largest station.
 const MAX_ROOMS: usize = 2 * MAX_NODES;
 
-/// One room's part of a change of all rooms.
+/// A change of one room's volume, alone or as its part of a change of all rooms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RoomCommand {
     /// The room.
     pub room: NodeId,
-    /// The number to send the command under; it carries the room's weight.
+    /// The number to send the command under.
     pub number: u64,
     /// The change.
     pub change: VolumeChange,
+    /// The room's weight, if the change keeps the balance.
+    pub weight: Option<Weight>,
 }
 
 /// What one node knows of the balance.
@@ -36,8 +38,8 @@ pub(crate) struct Weights {
 #[derive(Clone, Copy, Debug)]
 struct Level {
     percent: u16,
-    /// The weight from a change of all rooms, or else the last volume above 0. The latter preserves the balance when a legacy node turns
-    /// the rooms down one by one.
+    /// The weight from a change of all rooms, or else the last volume above 0. The latter preserves the balance when the rooms are
+    /// turned down one by one.
     weight: Option<u16>,
     set_by: SetBy,
 }
@@ -119,6 +121,7 @@ impl Weights {
                 room,
                 number: number_for(room),
                 change,
+                weight: None,
             };
             return rooms.iter().map(unscaled).collect();
         };
@@ -132,12 +135,11 @@ impl Weights {
             };
             // A room that never answers must not look as if it had been changed on its own.
             self.set_scaled(room, volume.percent, weight);
-            let random = number_for(room) ^ number_for(room) >> 32;
-            let number = Weight(weight).to_number(random as u32);
             commands.push(RoomCommand {
                 room,
-                number,
+                number: number_for(room),
                 change,
+                weight: Some(Weight(weight)),
             });
         }
         commands

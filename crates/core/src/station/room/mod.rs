@@ -7,7 +7,7 @@ pub(crate) mod balance;
 
 use std::collections::VecDeque;
 
-pub(crate) use balance::RoomCommand;
+pub use balance::RoomCommand;
 
 use super::roster::Roster;
 use balance::Weights;
@@ -25,8 +25,8 @@ pub(super) struct Room {
     volume: Option<Volume>,
     max_percent: u16,
     applied: VecDeque<u64>,
-    /// The command that set the volume, if it was part of a change of all rooms.
-    scaled_by: Option<u64>,
+    /// The room's weight, if its volume comes from a change of all rooms.
+    weight: Option<Weight>,
     weights: Weights,
 }
 
@@ -47,7 +47,7 @@ impl Room {
             volume: None,
             max_percent: 0,
             applied: VecDeque::new(),
-            scaled_by: None,
+            weight: None,
             weights: Weights::default(),
         }
     }
@@ -60,7 +60,13 @@ impl Room {
     }
 
     /// Applies a command once, however often it arrives. Returns `None` if the node plays no sound.
-    pub(super) fn handle_command(&mut self, number: u64, change: VolumeChange) -> Option<Applied> {
+    pub(super) fn handle_command(&mut self, command: RoomCommand) -> Option<Applied> {
+        let RoomCommand {
+            number,
+            change,
+            weight,
+            ..
+        } = command;
         let before = self.volume?;
         if self.applied.contains(&number) {
             return Some(Applied::default());
@@ -70,24 +76,22 @@ impl Room {
             self.applied.pop_front();
         }
         let volume = changed(before, change, self.max_percent);
-        let scaled_by = Weight::from_number(number).map(|_| number);
-        if scaled_by.is_some() || volume.percent != before.percent {
-            self.record_weight(volume, scaled_by);
+        if weight.is_some() || volume.percent != before.percent {
+            self.record_weight(volume, weight);
         }
         self.volume = Some(volume);
         Some(Applied {
             changed_to: (volume != before).then_some(volume),
-            is_news: volume != before || scaled_by.is_some(),
+            is_news: volume != before || weight.is_some(),
         })
     }
 
     /// Records the volume of another room, which is in `roster`.
     pub(super) fn handle_loudness(&mut self, loudness: &Loudness, roster: &Roster) {
-        let weight = loudness.number.and_then(Weight::from_number);
         self.weights
             .prune(|room| room == self.node || roster.get(room).is_some());
         self.weights
-            .handle_volume(loudness.node, loudness.volume.percent, weight);
+            .handle_volume(loudness.node, loudness.volume.percent, loudness.weight);
     }
 
     /// The commands that apply `change` to the loudest room and scale the others with it.
@@ -109,9 +113,9 @@ impl Room {
         self.volume
     }
 
-    /// The command number to announce with the volume. It carries the room's weight.
-    pub(super) fn scaled_by(&self) -> Option<u64> {
-        self.scaled_by
+    /// The weight to announce with the volume.
+    pub(super) fn weight(&self) -> Option<Weight> {
+        self.weight
     }
 
     /// Changes the limit without touching the balance.
@@ -120,9 +124,8 @@ impl Room {
         self.max_percent = max_percent;
     }
 
-    fn record_weight(&mut self, volume: Volume, scaled_by: Option<u64>) {
-        self.scaled_by = scaled_by;
-        let weight = scaled_by.and_then(Weight::from_number);
+    fn record_weight(&mut self, volume: Volume, weight: Option<Weight>) {
+        self.weight = weight;
         self.weights
             .handle_volume(self.node, volume.percent, weight);
     }

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use lanradio_wire::control::{Heartbeat, Held, Hello};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, TakeoverReadiness};
-use lanradio_wire::report::{Cuts, Report};
+use lanradio_wire::report::Report;
 use lanradio_wire::room::Loudness;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, Term};
@@ -218,14 +218,6 @@ impl Roster {
         known
     }
 
-    /// Stores a listener's count of cuts. One from a stranger is dropped; the report before it has been counted as rejected.
-    pub fn handle_cuts(&mut self, cuts: &Cuts, from: SocketAddr) {
-        let peer = self.peers.get_mut(&cuts.node);
-        if let Some(peer) = peer.filter(|peer| peer.addr == from) {
-            peer.cuts = cuts.total;
-        }
-    }
-
     fn peer(&mut self, id: NodeId, addr: SocketAddr, now: Instant) -> Option<(&mut Peer, bool)> {
         let new = !self.peers.contains_key(&id);
         if new && !self.has_room(addr, now) {
@@ -238,7 +230,6 @@ impl Roster {
             name: String::new(),
             readiness: TakeoverReadiness::default(),
             report: None,
-            cuts: 0,
             volume: None,
             suffers: false,
             held_to: None,

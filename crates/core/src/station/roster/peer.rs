@@ -20,8 +20,6 @@ pub struct Peer {
     pub readiness: TakeoverReadiness,
     /// Its latest receiver report and when that arrived. Only a leader receives reports.
     pub report: Option<(Report, Instant)>,
-    /// How often its sound was cut, as last reported.
-    pub cuts: u32,
     /// Its volume, if it plays sound.
     pub volume: Option<Volume>,
     /// Its playback is degraded: it has gaps, or no sound.

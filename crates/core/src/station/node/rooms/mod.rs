@@ -8,7 +8,7 @@ use crate::station::room::RoomCommand;
 use lanradio_wire::NodeId;
 use lanradio_wire::command::{Done, Refusal};
 use lanradio_wire::control::Message;
-use lanradio_wire::room::{Loudness, SetVolume, Volume, VolumeChange, Weight};
+use lanradio_wire::room::{Loudness, SetVolume, Volume, VolumeChange};
 
 impl Node {
     /// Sets this node's volume. No command can raise it above `most` per cent.
@@ -39,8 +39,8 @@ impl Node {
     }
 
     /// Applies a volume command to this room. Returns false if the node plays no sound.
-    pub(super) fn apply_volume(&mut self, number: u64, change: VolumeChange) -> bool {
-        let Some(applied) = self.ctx.room.handle_command(number, change) else {
+    pub(super) fn apply_volume(&mut self, command: RoomCommand) -> bool {
+        let Some(applied) = self.ctx.room.handle_command(command) else {
             return false;
         };
         if let Some(volume) = applied.changed_to {
@@ -61,7 +61,13 @@ impl Node {
         if !is_known {
             return self.ctx.refuse(Rejection::UnknownCommander, Some(from));
         }
-        if self.apply_volume(command.number, command.change) {
+        let own = RoomCommand {
+            room: self.ctx.config.node,
+            number: command.number,
+            change: command.change,
+            weight: command.weight,
+        };
+        if self.apply_volume(own) {
             return self.ctx.send_volume(Some(from), Some(command.number));
         }
         let done = Done {
@@ -77,7 +83,6 @@ impl Node {
             return;
         }
         let is_known = self.ctx.session.roster.handle_loudness(loudness, from);
-        let weight = loudness.number.and_then(Weight::from_number);
         if is_known {
             self.ctx
                 .room
@@ -85,9 +90,9 @@ impl Node {
         }
         match loudness.number {
             Some(number) if is_known => self.ctx.answer_own(number, Ok(())),
-            Some(_) if weight.is_none() => self.ctx.refuse(Rejection::UnknownCommander, Some(from)),
+            Some(_) => self.ctx.refuse(Rejection::UnknownCommander, Some(from)),
             // A node that is not in the roster yet will announce its volume again.
-            _ => {}
+            None => {}
         }
     }
 
@@ -112,10 +117,10 @@ impl Node {
 impl NodeContext {
     /// Announces the volume to the group.
     pub(super) fn announce_volume(&mut self) {
-        self.send_volume(None, self.room.scaled_by());
+        self.send_volume(None, None);
     }
 
-    /// Sends the volume to one node or to the group. `number` names the command that set it.
+    /// Sends the volume to one node or to the group. `number` names the command that this answers.
     fn send_volume(&mut self, to: Option<SocketAddr>, number: Option<u64>) {
         let Some(volume) = self.room.volume() else {
             return;
@@ -126,6 +131,7 @@ impl NodeContext {
             number,
             volume,
             suffers: self.reporter.report().suffers(),
+            weight: self.room.weight(),
         };
         self.send_control(to, Message::Loudness(loudness));
     }

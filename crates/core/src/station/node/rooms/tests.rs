@@ -16,8 +16,6 @@ const NOW: Instant = Instant::from_micros(1_000_000);
 /// Nodes that know each other. The first ones are rooms.
 struct House {
     nodes: Vec<Node>,
-    /// Rooms that do not repeat command numbers in their reports.
-    legacy: Vec<usize>,
     commands: u64,
 }
 
@@ -29,7 +27,6 @@ impl House {
     fn new(percents: &[u16]) -> House {
         let mut house = House {
             nodes: Vec::new(),
-            legacy: Vec::new(),
             commands: 0,
         };
         for percent in percents {
@@ -87,13 +84,7 @@ impl House {
             let NodeOutput::Control { to, message } = output else {
                 continue;
             };
-            let mut message = Message::parse(&message.to_bytes()).unwrap();
-            if let Message::Loudness(report) = &mut message
-                && to.is_none()
-                && self.legacy.contains(&from)
-            {
-                report.number = None;
-            }
+            let message = Message::parse(&message.to_bytes()).unwrap();
             for (at, node) in self.nodes.iter_mut().enumerate() {
                 if to.is_none_or(|to| to == addr(at)) {
                     node.handle_control(addr(from), &message, NOW, NOW);
@@ -104,7 +95,7 @@ impl House {
 
     fn send(&mut self, from: usize, command: RoomCommand) {
         let node = &mut self.nodes[from];
-        assert!(node.handle_volume(command.number, command.room, command.change, NOW));
+        assert!(node.handle_volume(command, NOW));
         node.tick_commands();
         self.deliver();
     }
@@ -115,6 +106,7 @@ impl House {
             room: self.nodes[room].ctx.config.node,
             number: self.commands,
             change,
+            weight: None,
         };
         self.send(from, command);
     }
@@ -184,18 +176,6 @@ fn maximum_of_a_room_does_not_shift_the_balance() {
     assert_eq!(house.turn_all(0, To(100)), [80, 88]);
     assert_eq!(house.turn_all(1, By(10)), [80, 96]);
     assert_eq!(house.turn_all(1, To(80)), [80, 70]);
-}
-
-#[test]
-fn legacy_rooms_keep_their_balance() {
-    let mut house = House::new(&[80, 20]);
-    let (one, other) = (house.join(None), house.join(None));
-    house.legacy = vec![0, 1];
-    house.turn_all(one, To(1));
-    house.turn_all(one, To(0));
-    assert_eq!(house.turn_all(one, To(80)), [80, 20]);
-    house.turn_all(one, To(0));
-    assert_eq!(house.turn_all(other, To(80)), [80, 20]);
 }
 
 #[test]
