@@ -11,12 +11,13 @@ use lanradio::wire::election::{
 };
 use lanradio::wire::presence::{Absence, Goodbye, Missing, Ping, Pong};
 use lanradio::wire::probe::{Probe, Time};
+use lanradio::wire::protocol::Family;
 use lanradio::wire::relay::Relaying;
 use lanradio::wire::repair::{Nack, Repair};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
 use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange, Weight};
 use lanradio::wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
-use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
+use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId, cbor};
 
 use crate::corpus::read;
 use crate::packets::media_seeds;
@@ -28,8 +29,12 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
         Message::Heartbeat(Box::new(beat)).to_bytes()
     };
     let good = beat(&|_| {});
-    // A Hello with a name of 65 bytes, which lanradio never writes: the header, the node id, the length, the name, and zeros.
-    let long_name = [vec![1, 1, 7, 65], vec![b'a'; 65], vec![0; 9]].concat();
+    let header = Family::Control.header();
+    // lanradio never writes a name of 65 bytes.
+    let long_name = Message::Heartbeat(Box::new(Heartbeat {
+        name: "a".repeat(65),
+        ..heartbeat()
+    }));
     let (station, node, term) = (StationId(7), NodeId(8), heartbeat().term);
     let (plan, round) = (PlanDigest(9), Round::Vote { counter: 2 });
     let standing = TakeoverReadiness {
@@ -210,12 +215,13 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
         })
         .to_bytes(),
         vec![],
-        vec![9, 0, 0],
-        vec![1, 77],
+        b"LRC\x09".into(),
+        vec![1, 0, 0],
+        cbor::encode(&(77, "later"), header.into()),
         good[..good.len() / 2].to_vec(),
         [good, vec![0]].concat(),
-        vec![1; 1_300],
-        long_name,
+        [&header[..], &[1; 1_400]].concat(),
+        cbor::encode(&long_name, header.into()),
         Message::Goodbye(Goodbye { node }).to_bytes(),
         Message::Lead(LeadRequest {
             station,

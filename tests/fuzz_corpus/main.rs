@@ -15,6 +15,7 @@ mod volume_bytes;
 
 mod control;
 mod corpus;
+mod directory;
 mod files;
 mod mpd;
 mod nodes;
@@ -34,6 +35,7 @@ mod on_request {
         for (target, seeds) in [
             ("media", packets::media_seeds()),
             ("control", control::control_seeds()),
+            ("directory", directory::directory_seeds()),
             ("rtcp", packets::rtcp_seeds()),
             ("node", nodes::node_seeds()),
             ("http", nodes::http_seeds()),
@@ -44,6 +46,11 @@ mod on_request {
             ("volume", volume_bytes::seeds()),
         ] {
             fs::create_dir_all(corpus(target)).expect("a folder");
+            for file in fs::read_dir(corpus(target)).expect("a folder").flatten() {
+                if file.file_name().to_string_lossy().starts_with("seed-") {
+                    fs::remove_file(file.path()).expect("an old seed");
+                }
+            }
             for (number, seed) in seeds.iter().enumerate() {
                 fs::write(corpus(target).join(format!("seed-{number:02}")), seed).expect("a file");
             }
