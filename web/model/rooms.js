@@ -5,7 +5,7 @@
 import { command } from './commands.js';
 import { call } from './node.js';
 import { get, post } from './requests.js';
-import { findStation, isOn, roomsLabel, roomsOn, stationName, toStation } from './stations.js';
+import { isOn, roomsLabel, roomsOn, stationName, toStation } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
 
@@ -94,7 +94,8 @@ const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(sp
  */
 export function volumeOfRoom(room) {
   /** @type {(level: Level, fields: Partial<Room>) => unknown} */
-  const send = (level, fields) => command(post('site/volume', { room: room.id, ...level }), { lane: room.id, apply: setting(room, fields) });
+  const send = (level, fields) =>
+    command(post('site/volume', { room: room.id, ...level }), { lane: room.id, apply: setting(room, fields) });
   return {
     name: room.name,
     lane: room.id,

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { sendBack, volumeOfRoom, volumeOfStation } from '../model/rooms.js';
 import { roomsLabel, shownStation } from '../model/stations.js';
 import { choose, state } from '../model/store.js';
-import { fakeNode, partial, room, show, station } from './support/site.js';
+import { fakeNode, room, show, station } from './support/site.js';
 
 test('more than three rooms are counted', () => {
   const rooms = ['A', 'B', 'C', 'D'].map(name => room(name));
