@@ -38,6 +38,7 @@ pub(super) enum PlaylistAction {
     #[command(before_help = examples(&[("playlist list", "the same as lanradio playlist")]))]
     List(Listing),
     /// List the songs of a playlist, with their numbers.
+    #[command(before_help = examples(&[("playlist show Morning", "its songs, with their numbers")]))]
     Show(Listing),
     /// Play a playlist now, ahead of the queue.
     #[command(visible_alias = "load", before_help = examples(&[
@@ -331,6 +332,7 @@ impl Placement {
 fn end_flag() -> Arg {
     Arg::new("end")
         .long("end")
+        .env("LANRADIO_END")
         .action(ArgAction::SetTrue)
         .hide(true)
 }

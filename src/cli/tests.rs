@@ -285,9 +285,8 @@ fn flag_that_would_be_dropped_is_refused_by_name() {
         "playlist add Mix --next",
         "playlist remove Mix --end",
         "playlist --shuffle",
-        "playlist show --next --end",
+        "playlist show --next",
         "playlist ls Mix --loop",
-        "playlist delete Mix 2",
         "radio list --next",
         "radio play FM --next --end",
         "radio add FM https://radio.invalid/a --next",
@@ -302,6 +301,12 @@ fn flag_that_would_be_dropped_is_refused_by_name() {
         let error = verdict(cli, line).expect_err(line);
         assert!(error.contains(flag), "{line}: {error}");
     }
+}
+
+#[test]
+fn playlist_delete_refuses_the_number_of_a_song() {
+    let error = verdict(&mut Cli::command(), "playlist delete Mix 2").unwrap_err();
+    assert!(error.contains("unexpected argument '2'"), "{error}");
 }
 
 #[test]

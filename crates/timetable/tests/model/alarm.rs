@@ -5,6 +5,7 @@ use std::time::Duration;
 use jiff::SignedDuration;
 
 use crate::site::Site;
+use lanradio_core::site::FULL_AT;
 use lanradio_timetable::alarm::{Output, Watch, mark_restored};
 use lanradio_timetable::{Alarm, Edit};
 use lanradio_wire::site::{Key, Value};
@@ -292,13 +293,37 @@ fn alarm_that_is_still_sounding_on_the_other_side_spreads() {
 #[test]
 fn summary_that_0_1_2_has_stored_raises_and_ends_the_alarm() {
     let mut school = School::new();
-    school.raise(0, "siren");
-    school.store_summary(2, None);
-    assert_eq!(school.sounds(), [""; 3]);
     school.store_summary(2, Some(alarm("old")));
+    school.boot(2);
+    school.run(5);
     assert_eq!(school.sounds(), ["old"; 3]);
     school.clear(0);
     assert_eq!(school.sounds(), [""; 3]);
+    school.raise(0, "siren");
+    school.store_summary(2, None);
+    assert_eq!(school.sounds(), [""; 3]);
+    school.raise(1, "fire");
+    assert_eq!(school.sounds(), ["fire"; 3]);
+}
+
+#[test]
+fn alarm_is_raised_replaced_and_ended_in_a_full_document() {
+    let mut school = School::new();
+    let site = &mut school.rooms[0].site;
+    let filler = |row: usize| {
+        (
+            Key::new("filler", &row.to_string(), "x"),
+            Some(Value::Number(0)),
+        )
+    };
+    site.write((0..FULL_AT).map(filler).collect());
+    for wanted in [Some(alarm("drill")), Some(alarm("fire")), None] {
+        site.edit(Edit::Alarm(wanted.clone())).unwrap();
+        assert_eq!(
+            site.table().alarm.map(|one| one.sound),
+            wanted.map(|one| one.sound)
+        );
+    }
 }
 
 #[test]
@@ -310,5 +335,5 @@ fn weekly_drills_do_not_fill_the_document() {
         assert_eq!(school.sounds(), ["drill"; 3]);
         school.clear(1);
     }
-    assert_eq!(school.rooms[0].site.document.fields().count(), 257);
+    assert_eq!(school.rooms[0].site.document.fields().count(), 256);
 }

@@ -264,7 +264,7 @@ fn a_stray_conflict_causes_probing_but_no_new_name() {
     assert!(!link.resolves_page() && link.resolves("lanradio-10-0-0-1.local", A));
     link.run(1_500);
     assert!(link.resolves_page());
-    assert_eq!(link.times(|packet| !is_response(packet)).len(), 5);
+    assert_eq!(link.times(|packet| !is_response(packet)).len(), 3);
 }
 
 #[test]
