@@ -73,5 +73,5 @@ fn blocks(bytes: &[u8]) {
     while !rest.is_empty() {
         rest = Block::parse(rest).expect("our own block").1;
     }
-    let _ = store.verify(track, next, [0; 32]);
+    let _ = store.verify(track, 0..next, [0; 32]);
 }

@@ -6,6 +6,7 @@
 //! second how far it could continue. The list of gapless runs answers that quickly for a track of any length.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::track::{BLOCK_PACKETS, Digest, PushError, hash_of, packet};
 use lanradio_wire::TrackId;
@@ -135,14 +136,13 @@ impl CopiedTrack {
     }
 
     /// The track's hash, if all of its `frames` are held. It equals the hash that the encoding node computes.
-    pub fn digest(&self, frames: u64) -> Option<Digest> {
-        let start = self.id.first_frame();
-        if start + self.held_from(start) < frames {
+    pub fn digest(&self, frames: Range<u64>) -> Option<Digest> {
+        if frames.start + self.held_from(frames.start) < frames.end {
             return None;
         }
         let mut hasher = blake3::Hasher::new();
-        for first in (start..frames).step_by(BLOCK_PACKETS) {
-            let end = frames.min(first + BLOCK);
+        for first in frames.clone().step_by(BLOCK_PACKETS) {
+            let end = frames.end.min(first + BLOCK);
             let digest = match self.blocks.get(&(first / BLOCK)) {
                 Some(Block::Full { digest, .. }) if end == first + BLOCK => *digest,
                 _ => hash_of((first..end).filter_map(|k| self.get(k))),
@@ -255,10 +255,10 @@ mod tests {
             let mut copy = CopiedTrack::new(TrackId([1; 16]));
             for k in 0..frames {
                 track.push(&bytes(k)).unwrap();
-                assert_eq!(copy.digest(frames), None);
+                assert_eq!(copy.digest(0..frames), None);
                 copy.insert(k, &bytes(k)).unwrap();
             }
-            assert_eq!(copy.digest(frames), Some(track.finish()), "{frames}");
+            assert_eq!(copy.digest(0..frames), Some(track.finish()), "{frames}");
         }
     }
 
@@ -272,7 +272,7 @@ mod tests {
         for k in 0..60 {
             track.push(&bytes(k)).unwrap();
         }
-        assert_eq!(copy.digest(60), Some(track.finish()));
+        assert_eq!(copy.digest(0..60), Some(track.finish()));
     }
 
     #[test]
@@ -281,12 +281,12 @@ mod tests {
         for k in 0..120 {
             copy.insert(k, &bytes(k)).unwrap();
         }
-        let digest = copy.digest(120);
+        let digest = copy.digest(0..120);
         for block in copy.blocks.values_mut() {
             if let Block::Full { bytes, .. } = block {
                 bytes.fill(0);
             }
         }
-        assert_eq!(copy.digest(120), digest);
+        assert_eq!(copy.digest(0..120), digest);
     }
 }

@@ -50,14 +50,6 @@ pub trait Frames {
 }
 
 impl Asset {
-    /// The number of its first packet, which is 0 except in the audio of a partial encoding.
-    pub fn first_packet(self) -> u64 {
-        match self {
-            Asset::Audio(track) => track.first_frame(),
-            _ => 0,
-        }
-    }
-
     /// Packet `k`, if `frames` holds it.
     pub fn packet(self, k: u64, frames: &dyn Frames) -> Option<&[u8]> {
         let (track, k) = self.address(k);

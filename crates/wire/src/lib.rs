@@ -43,7 +43,6 @@ pub mod link;
 pub mod mdns;
 pub mod media;
 pub mod opus;
-mod partial;
 pub mod presence;
 pub mod probe;
 pub mod protocol;

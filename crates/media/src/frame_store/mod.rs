@@ -77,7 +77,17 @@ impl FrameStore {
 
     /// Begins a track that is encoded here.
     pub fn begin(&mut self, id: TrackId) {
-        self.own.insert(id, Track::new(id));
+        self.begin_at(id, 0);
+    }
+
+    /// Begins a track that is encoded here from its frame `first`, which must begin a block.
+    pub fn begin_at(&mut self, id: TrackId, first: u64) {
+        self.own.insert(id, Track::starting_at(id, first));
+    }
+
+    /// The frame at which this node began to encode a track; 0 for a copy.
+    pub fn first_frame(&self, track: TrackId) -> u64 {
+        self.own.get(track).map_or(0, Track::first_frame)
     }
 
     /// Stores the artwork of a track that is encoded here. Returns `None` if there is no room.
@@ -173,7 +183,7 @@ impl FrameStore {
     }
 
     /// Checks a copy against its owner's hash, and drops it on a mismatch. Returns true if it matches or does not have all `frames` yet.
-    pub fn verify(&mut self, track: TrackId, frames: u64, digest: [u8; 32]) -> bool {
+    pub fn verify(&mut self, track: TrackId, frames: Range<u64>, digest: [u8; 32]) -> bool {
         let held = self.copies.get(track).and_then(|copy| copy.digest(frames));
         let is_valid = held.is_none_or(|held| held.0 == digest);
         if !is_valid {

@@ -20,7 +20,7 @@ impl WholeTrack {
         for (k, packet) in (0..).zip(packets) {
             track.insert(k, packet).ok()?;
         }
-        (track.end() == frames && track.digest(frames)?.0 == hash).then_some(WholeTrack(track))
+        (track.end() == frames && track.digest(0..frames)?.0 == hash).then_some(WholeTrack(track))
     }
 
     /// The memory that it occupies, in bytes.

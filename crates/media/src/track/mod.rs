@@ -52,6 +52,7 @@ pub enum PushError {
 #[derive(Debug)]
 pub struct Track {
     id: TrackId,
+    first: u64,
     /// Full blocks that are still held; the first has the number `dropped`.
     blocks: VecDeque<Block>,
     /// The memory of their packets and offsets.
@@ -91,11 +92,17 @@ struct OpenBlock {
 const _: () = assert!(BLOCK_PACKETS * MAX_PAYLOAD_BYTES <= u16::MAX as usize);
 
 impl Track {
-    /// Creates an empty track, whose next frame is [`TrackId::first_frame`].
+    /// Creates an empty track.
     pub fn new(id: TrackId) -> Track {
-        let left_out = id.first_frame() as usize / BLOCK_PACKETS;
+        Track::starting_at(id, 0)
+    }
+
+    /// Creates an empty track whose next frame is `first`, which must begin a block.
+    pub fn starting_at(id: TrackId, first: u64) -> Track {
+        let left_out = first as usize / BLOCK_PACKETS;
         Track {
             id,
+            first,
             blocks: VecDeque::new(),
             block_bytes: 0,
             dropped: left_out,
@@ -109,6 +116,11 @@ impl Track {
     /// The track's ID.
     pub fn id(&self) -> TrackId {
         self.id
+    }
+
+    /// The frame at which it began, even if that has been dropped.
+    pub fn first_frame(&self) -> u64 {
+        self.first
     }
 
     /// Appends the next packet.

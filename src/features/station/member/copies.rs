@@ -290,7 +290,11 @@ impl Member {
         let holds = |frames: u64| entry.first_frame() + held >= frames;
         let complete = frames.is_some_and(holds);
         if let Some(finished) = entry.finished().filter(|finished| holds(finished.frames))
-            && !self.frames.verify(encoding, finished.frames, finished.hash)
+            && !self.frames.verify(
+                encoding,
+                entry.first_frame()..finished.frames,
+                finished.hash,
+            )
         {
             self.engine.count_rejected("track_digest");
             return self.warn("the copy of a song is damaged; copying it again");

@@ -22,7 +22,7 @@ impl Member {
     pub(crate) fn begin_encoding(&mut self, song: EntryId, first: u64) -> Option<TrackId> {
         let encoding = self.engine.begin_encoding(song, first)?;
         self.frames.drop_tracks([encoding], 0);
-        self.frames.begin(encoding);
+        self.frames.begin_at(encoding, first);
         self.encodings.insert(encoding);
         let levelling = self.levelling(song);
         if let Some(cache) = &mut self.song_cache {
@@ -208,7 +208,10 @@ impl Member {
             let has_file = span.entry().is_some_and(|song| self.has_file(song));
             if has_file
                 && self.encodings.contains(&encoding)
-                && self.frames.held_from(encoding, encoding.first_frame()) == 0
+                && self
+                    .frames
+                    .held_from(encoding, self.frames.first_frame(encoding))
+                    == 0
             {
                 self.truncated = Some((encoding, played));
             }

@@ -468,7 +468,7 @@ fn is_starting_on_air(active: &ActiveEncoder, member: &Member) -> bool {
         member
             .frames
             .end(encoding)
-            .saturating_sub(encoding.first_frame())
+            .saturating_sub(member.frames.first_frame(encoding))
     });
     on_air.is_some() && active.song() == on_air && encoded < SEEK_RESERVE_FRAMES
 }

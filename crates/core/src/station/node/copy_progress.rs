@@ -84,10 +84,11 @@ impl Node {
             let encodings: BTreeSet<_> = queue.encoded().map(|entry| entry.encoding).collect();
             served.ends.retain(|known, _| encodings.contains(known));
         }
-        let furthest = served
-            .ends
-            .entry(encoding)
-            .or_insert(encoding.first_frame());
+        let furthest = served.ends.entry(encoding).or_insert_with(|| {
+            queue
+                .by_encoding(encoding)
+                .map_or(0, |entry| entry.first_frame())
+        });
         served.total_frames += end.saturating_sub(*furthest);
         *furthest = end.max(*furthest);
     }

@@ -170,6 +170,7 @@ fn append(
         entry: entry.id,
         asset,
         position,
+        is_partial: entry.first_packet(asset) > 0,
     };
     timeline.append(source, frames, &entry.label.title, &entry.label.artist);
 }

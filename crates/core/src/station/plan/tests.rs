@@ -59,6 +59,7 @@ fn add(plan: &mut Plan, n: u8, turn: Turn) {
         follows: (n == 2).then_some(id(1).into()),
         has_ending: n == 1 || n == 3,
         is_radio: false,
+        first: 0,
         lap: NonZeroU16::new(LAP_FRAMES as u16 + 1)
             .filter(|_| n == 3)
             .map(|frames| (id(1).into(), frames)),

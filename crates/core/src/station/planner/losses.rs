@@ -38,7 +38,8 @@ impl Planning<'_> {
                 self.apply(Op::Lose(entry.id, None));
             } else if self.is_sender_leaving() && entry.loss.is_none() {
                 let held_end = |asset: Asset| {
-                    asset.first_packet() + asset.held_from(asset.first_packet(), self.frames)
+                    let first = entry.first_packet(asset);
+                    first + asset.held_from(first, self.frames)
                 };
                 let is_lost = |(asset, length): &(Asset, Option<u64>)| {
                     length.is_none_or(|length| held_end(*asset) < length)

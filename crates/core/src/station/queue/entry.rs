@@ -17,6 +17,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use lanradio_wire::apart::BEGINNING_FRAMES;
 use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::asset::{Asset, Joint};
+use lanradio_wire::block::BLOCK_FRAMES;
 use lanradio_wire::control::MAX_TEXT_BYTES;
 use lanradio_wire::{NodeId, TrackId, clip};
 
@@ -246,6 +247,11 @@ pub struct Packets {
     /// The packets are a recording of a radio, so another encoding of the entry would contain different sound.
     #[n(5)]
     pub is_radio: bool,
+    /// The first frame, which begins a block. It is 0 unless the encoding is *partial*: it leaves out the part that a seek has skipped. Only
+    /// whole encodings are stored.
+    #[n(6)]
+    #[serde(skip)]
+    pub first: u64,
 }
 
 impl Packets {
@@ -258,6 +264,7 @@ impl Packets {
             has_ending: false,
             lap: None,
             is_radio: false,
+            first: 0,
         }
     }
 }
@@ -332,9 +339,16 @@ impl Entry {
 
     /// The first frame of its packets. It is 0 unless they are a partial encoding, which leaves out the part that a seek has skipped.
     pub fn first_frame(&self) -> u64 {
-        self.packets
-            .as_ref()
-            .map_or(0, |_| self.encoding.first_frame())
+        self.packets.as_ref().map_or(0, |packets| packets.first)
+    }
+
+    /// The number of the first packet of one of its assets.
+    pub fn first_packet(&self, asset: Asset) -> u64 {
+        if asset == Asset::Audio(self.encoding) {
+            self.first_frame()
+        } else {
+            0
+        }
     }
 
     /// Whether it is a file of known length. Unlike a pipe or a radio, that can be encoded from any frame.
@@ -429,7 +443,9 @@ impl Entry {
     /// Whether an entry that came from the network is within the protocol's limits.
     pub fn is_valid(&self) -> bool {
         let frames = self.finished().map(|finished| finished.frames);
-        self.label.is_valid() && frames.max(self.frames()) <= Some(MAX_FRAMES)
+        let first = self.first_frame();
+        let begins_block = first < MAX_FRAMES && first.is_multiple_of(BLOCK_FRAMES);
+        self.label.is_valid() && begins_block && frames.max(self.frames()) <= Some(MAX_FRAMES)
     }
 }
 

@@ -351,7 +351,7 @@ fn holdings<'a>(
         let holds_rest = match first_needed.get(&audio) {
             _ if plan.queue().is_upcoming(entry.id) => entry
                 .assets()
-                .all(|asset| is_held(asset, asset.0.first_packet())),
+                .all(|asset| is_held(asset, entry.first_packet(asset.0))),
             Some(first) => is_held((audio, entry.frames()), *first),
             None => true,
         };

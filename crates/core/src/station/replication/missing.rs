@@ -156,7 +156,7 @@ pub(super) fn lacking(
     frames: &dyn Frames,
 ) -> Option<Missing> {
     let encoder = entry.packets.as_ref()?.encoder;
-    let from = from.max(asset.first_packet());
+    let from = from.max(entry.first_packet(asset));
     let first = from + asset.held_from(from, frames);
     let is_missing = encoder != me && length.is_none_or(|length| first < length);
     is_missing.then_some(Missing {

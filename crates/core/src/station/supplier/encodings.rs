@@ -58,7 +58,7 @@ enum Progress {
 
 impl Supplier {
     /// Starts an encoding of one of this node's songs at its frame `first`, and returns its id. A repeated encoding gets a new id, unless
-    /// `keeps_id` is set .
+    /// `keeps_id` is set.
     pub fn begin(
         &mut self,
         plan: &Plan,
@@ -69,10 +69,13 @@ impl Supplier {
         let mut entry = Entry::clone(self.song(plan, id).filter(|entry| entry.owner == self.me)?);
         let is_first = entry.encoding == id.into() && self.encodings.mark_used(id);
         let is_repeated = !is_first && !keeps_id;
-        if is_repeated || first != entry.encoding.first_frame() {
-            entry.encoding = TrackId(self.random_id().0).starting_at(first);
+        if is_repeated || first > 0 {
+            entry.encoding = TrackId(self.random_id().0);
         }
-        entry.packets = Some(Box::new(Packets::begun_by(self.me)));
+        entry.packets = Some(Box::new(Packets {
+            first,
+            ..Packets::begun_by(self.me)
+        }));
         entry.is_missing = false;
         entry.loss = None;
         let encoding = entry.encoding;

@@ -7,7 +7,7 @@
 use super::Supplier;
 use crate::station::plan::Plan;
 use crate::station::queue::{Entry, EntryId};
-use crate::station::timeline::Span;
+use crate::station::timeline::{Source, Span};
 use lanradio_wire::block::BLOCK_FRAMES;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::{FrameIndex, TrackId};
@@ -58,7 +58,13 @@ pub fn first_frame_to_encode(view: View<'_>, entry: &Entry) -> u64 {
 
 /// Whether a span plays a partial encoding, and its song may already be encoded afresh; see [`is_settled`].
 pub(super) fn is_settled_part(view: View<'_>, span: &Span) -> bool {
-    span.asset().is_some_and(|asset| asset.first_packet() > 0) && is_settled(view, span)
+    matches!(
+        span.source,
+        Source::Song {
+            is_partial: true,
+            ..
+        }
+    ) && is_settled(view, span)
 }
 
 /// The frame of a song that the station needs next.

@@ -46,6 +46,9 @@ pub enum Source {
         /// The number of the song's frames that come before this span.
         #[n(2)]
         position: u64,
+        /// The packets are the audio of a partial encoding. The song's entry may have another encoding by now.
+        #[n(3)]
+        is_partial: bool,
     },
     /// The leader's live input.
     #[n(1)]

@@ -12,6 +12,7 @@ fn song(n: u8, position: u64) -> Source {
         entry: EntryId([n; 16]),
         asset: audio(n),
         position,
+        is_partial: false,
     }
 }
 
