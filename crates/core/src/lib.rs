@@ -43,7 +43,7 @@
 //! let mut now = Instant::from_micros(0);
 //! let mut engines = [1, 2].map(|id| {
 //!     let node = node::Config {
-//!         node: NodeId::current(id << 32),
+//!         node: NodeId(id << 32),
 //!         name: format!("computer {id}"),
 //!         station: StationId(id as u32),
 //!         sends: id == 1,

@@ -212,26 +212,6 @@ const fn inverse(odd: u64, modulus: u64) -> u64 {
 pub struct NodeId(pub u64);
 
 impl NodeId {
-    /// The low 24 bits of every current node's id.
-    const MARK: u64 = 0x6c_7233;
-    /// The low 32 bits of the id of every node from release 0.1.5 on.
-    const LONG_MARK: u64 = 0x3500_0000 | NodeId::MARK;
-
-    /// The id of a current node, made from a random number.
-    pub const fn current(random: u64) -> NodeId {
-        NodeId(random & !0xffff_ffff | NodeId::LONG_MARK)
-    }
-
-    /// Whether the node handles encodings that begin in the middle of a song. One in 256 nodes of 0.1.2 to 0.1.4 seems to, by chance.
-    pub const fn knows_partial_encodings(self) -> bool {
-        self.0 & 0xffff_ffff == NodeId::LONG_MARK
-    }
-
-    /// Whether the node understands subscriptions. The ids of legacy nodes are random throughout, and no message has room for a version.
-    pub const fn is_current(self) -> bool {
-        self.0 & 0xff_ffff == NodeId::MARK
-    }
-
     /// The high half of the id, which media packets carry. It sorts like the full id in control messages.
     pub const fn short(self) -> u32 {
         (self.0 >> 32) as u32
@@ -306,13 +286,6 @@ impl fmt::Display for TrackId {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-
-    #[test]
-    fn node_of_an_earlier_release_is_current_without_knowing_partial_encodings() {
-        let [earlier, new] = [NodeId(0x1122_3344_556c_7233), NodeId::current(7 << 40)];
-        assert!(earlier.is_current() && !earlier.knows_partial_encodings());
-        assert!(new.is_current() && new.knows_partial_encodings());
-    }
 
     #[test]
     fn short_term_is_ordered_like_the_term() {

@@ -323,7 +323,7 @@ impl<P: Platform> Transport<P> {
         Ok(Transport {
             started,
             began_down: false,
-            node: NodeId::current(system.random()?),
+            node: NodeId(system.random()?),
             name: config
                 .name
                 .as_deref()

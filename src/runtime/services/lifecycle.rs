@@ -168,7 +168,7 @@ impl<P: Platform> Services<P> {
         self.outputs.push_back(Output::Moved);
         self.advertiser.forget_station();
         let left = self.participant.member.engine.node().config().station;
-        self.transport.node = NodeId::current(self.transport.system.random()?);
+        self.transport.node = NodeId(self.transport.system.random()?);
         self.tuner.arrive(left, station, &mut self.transport);
 
         let mut config = self.config.clone();
