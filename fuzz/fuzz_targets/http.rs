@@ -61,17 +61,17 @@ fn blocks(bytes: &[u8]) {
     let mut last = None;
     while let Ok((block, after)) = Block::parse(rest) {
         for (k, packet) in (block.first..).zip(&block.packets) {
-            store.keep(block.track, k, packet);
+            store.keep(block.asset, k, packet);
         }
-        last = Some((block.track, block.first));
+        last = Some((block.asset, block.first));
         rest = after;
     }
-    let Some((track, first)) = last else { return };
-    let (copied, next) = store.blocks(track, first, 1 << 20);
+    let Some((asset, first)) = last else { return };
+    let (copied, next) = store.blocks(asset, first, 1 << 20);
     assert!(next >= first && copied.len() <= 2 << 20);
     let mut rest = copied.as_slice();
     while !rest.is_empty() {
         rest = Block::parse(rest).expect("our own block").1;
     }
-    let _ = store.verify(track, 0..next, [0; 32]);
+    let _ = store.verify(asset.id(), 0..next, [0; 32]);
 }

@@ -9,6 +9,7 @@ use lanradio_core::station::Frames;
 use lanradio_core::station::plan::{Plan, append_song};
 use lanradio_core::station::queue::{Op, Stamp};
 use lanradio_core::station::replication::{PlanRequest, PlanServer, PlanSync, Response, Want};
+use lanradio_wire::asset::Joint;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Term, TrackId};
 use libfuzzer_sys::fuzz_target;
@@ -23,6 +24,14 @@ impl Frames for AllFrames {
 
     fn held_from(&self, _: TrackId, k: u64) -> u64 {
         self.end(TrackId([0; 16])).saturating_sub(k)
+    }
+
+    fn joint_packet(&self, track: TrackId, _: Joint, k: u64) -> Option<&[u8]> {
+        self.packet(track, k)
+    }
+
+    fn joint_held_from(&self, track: TrackId, _: Joint, k: u64) -> u64 {
+        self.held_from(track, k)
     }
 
     fn end(&self, _: TrackId) -> u64 {

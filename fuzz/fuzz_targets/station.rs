@@ -15,6 +15,7 @@ use lanradio_core::station::queue::{EntryId, Finished, Label, Place, Turn};
 use lanradio_core::station::replication::Response;
 use lanradio_core::station::roster::MAX_NODES;
 use lanradio_core::station::supplier::{EncoderEvent, NewSong};
+use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Change, Command, Hush, Repeat};
 use lanradio_wire::control::{EndReason, Heartbeat, Hello, Message, State};
 use lanradio_wire::election::{
@@ -64,7 +65,7 @@ impl Frames for Shelf {
 }
 
 impl Replica for Shelf {
-    fn store(&mut self, _: TrackId, _: u64, _: &[u8]) {}
+    fn store(&mut self, _: Asset, _: u64, _: &[u8]) {}
 }
 
 /// The role of the node under test, which receives the forged messages.

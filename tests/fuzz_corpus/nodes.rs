@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use lanradio::wire::asset::Asset;
 use lanradio::wire::block::Block;
 use lanradio::wire::{NodeId, TrackId};
 use lanradio_core::station::queue::{
@@ -124,7 +125,7 @@ pub(crate) fn http_seeds() -> Vec<Vec<u8>> {
     let kind = |kind: u8, bytes: Vec<u8>| [vec![kind], bytes].concat();
     let mut block = Vec::new();
     Block {
-        track: TrackId([1; 16]),
+        asset: Asset::Audio(TrackId([1; 16])),
         first: 50,
         packets: vec![&[0xfc, 1], &[0xfc, 2, 3]],
     }

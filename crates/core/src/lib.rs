@@ -25,6 +25,7 @@
 //! use lanradio_core::station::node::{self, Fetch, NodeOutput};
 //! use lanradio_core::station::queue::{EntryId, Label, Place, Turn};
 //! use lanradio_core::station::supplier::NewSong;
+//! use lanradio_wire::asset::Asset;
 //! use lanradio_wire::frames::{Frames, Replica};
 //! use lanradio_wire::time::Instant;
 //! use lanradio_wire::{Channel, FrameIndex, NodeId, StationId, TrackId};
@@ -37,7 +38,7 @@
 //!     fn end(&self, _: TrackId) -> u64 { 1_000 }
 //! }
 //! impl Replica for Store {
-//!     fn store(&mut self, _: TrackId, _: u64, _: &[u8]) {}
+//!     fn store(&mut self, _: Asset, _: u64, _: &[u8]) {}
 //! }
 //!
 //! let mut now = Instant::from_micros(0);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::picture::Picture;
 use super::shelf::{Held, Shelf};
 use lanradio_wire::TrackId;
-use lanradio_wire::artwork::{ARTWORK, ArtworkRef, MAX_ARTWORK_BYTES, packets};
+use lanradio_wire::artwork::{ArtworkRef, MAX_ARTWORK_BYTES, packets};
 use lanradio_wire::media::MAX_PAYLOAD_BYTES;
 
 /// Artwork may use the budget divided by this.
@@ -32,9 +32,9 @@ impl ArtworkStore {
 
     /// Whether there is room for all of a picture.
     pub(super) fn has_room_for(&self, artwork: ArtworkRef) -> bool {
-        let numbers = artwork.numbers();
-        let missing =
-            (numbers.end - numbers.start).saturating_sub(self.held_from(artwork.id, ARTWORK));
+        let missing = artwork
+            .packet_count()
+            .saturating_sub(self.held_from(artwork.id, 0));
         self.bytes_held() + missing * MAX_PAYLOAD_BYTES as u64 <= self.limit_bytes
     }
 
@@ -49,7 +49,7 @@ impl ArtworkStore {
     /// Keeps packet `k` of a picture; `false` if it is not the next one, or there is no room.
     pub(super) fn keep(&mut self, id: TrackId, k: u64, packet: &[u8]) -> bool {
         let has_room = self.bytes_held() + packet.len() as u64 <= self.limit_bytes;
-        if !has_room || packet.is_empty() || k != ARTWORK + self.held_from(id, ARTWORK) {
+        if !has_room || packet.is_empty() || k != self.held_from(id, 0) {
             return false;
         }
         self.held.edit_or(id, Arc::default, |picture| {
@@ -66,7 +66,7 @@ impl ArtworkStore {
 
     /// Packet `k` of a picture.
     pub(super) fn get(&self, id: TrackId, k: u64) -> Option<&[u8]> {
-        let at = usize::try_from(k.checked_sub(ARTWORK)?).ok()?;
+        let at = usize::try_from(k).ok()?;
         packets(self.held.get(id)?).nth(at)
     }
 
@@ -74,13 +74,12 @@ impl ArtworkStore {
     pub(super) fn held_from(&self, id: TrackId, k: u64) -> u64 {
         let held = self.held.get(id);
         let held = held.map_or(0, |held| packets(held).len() as u64);
-        (ARTWORK + held).saturating_sub(k)
+        held.saturating_sub(k)
     }
 
     /// The picture, if it is complete.
     pub(super) fn whole(&self, artwork: ArtworkRef) -> Option<Picture> {
-        let numbers = artwork.numbers();
-        let is_whole = self.held_from(artwork.id, numbers.start) >= numbers.end - numbers.start;
+        let is_whole = self.held_from(artwork.id, 0) >= artwork.packet_count();
         let held = self.held.get(artwork.id).filter(|_| is_whole)?;
         Picture::shared(Arc::clone(held))
     }
@@ -122,7 +121,7 @@ mod tests {
             let (mut owner, mut copier) = (ArtworkStore::new(1 << 20), ArtworkStore::new(1 << 20));
             let picture = picture(bytes);
             let artwork = owner.keep_picture(&picture).expect("there is room");
-            for k in artwork.numbers() {
+            for k in 0..artwork.packet_count() {
                 assert_eq!(copier.whole(artwork), None);
                 let packet = owner.get(artwork.id, k).expect("it is held");
                 assert!(!copier.keep(artwork.id, k + 1, packet), "out of order");
@@ -130,10 +129,10 @@ mod tests {
             }
             assert_eq!(copier.whole(artwork), Some(picture));
             assert!(
-                !copier.keep(artwork.id, artwork.numbers().end, b"more")
+                !copier.keep(artwork.id, artwork.packet_count(), b"more")
                     || bytes.is_multiple_of(MAX_PAYLOAD_BYTES)
             );
-            assert_eq!(owner.get(artwork.id, artwork.numbers().end), None);
+            assert_eq!(owner.get(artwork.id, artwork.packet_count()), None);
         }
     }
 
@@ -148,7 +147,7 @@ mod tests {
         assert_eq!(artwork.keep_picture(&picture(50_000)), None);
         assert!(
             (0..)
-                .take_while(|k| artwork.keep(large.id, ARTWORK + k, &[7; MAX_PAYLOAD_BYTES]))
+                .take_while(|k| artwork.keep(large.id, *k, &[7; MAX_PAYLOAD_BYTES]))
                 .count()
                 < 40
         );

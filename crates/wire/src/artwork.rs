@@ -1,31 +1,22 @@
-//! Artwork, replicated as one more piece of its track (see [`apart`](super::apart)).
+//! Artwork, replicated as an [asset](super::asset::Asset) of its own.
 //!
-//! The picture is split into packets. They are copied and stored like frames, under a track id of their own and with frame numbers that no
-//! track reaches. The id is a hash of the picture, so a node holds an album's artwork once, however many of its songs are in the playlist.
+//! The picture is split into packets, which are copied and stored like frames. Its id is a hash of the picture, so a node holds an album's
+//! artwork once, however many of its songs are in the queue.
 //! Playback never waits for a picture: a song whose artwork is lost plays like any other.
 
 use std::num::NonZeroU16;
-use std::ops::Range;
 use std::slice::Chunks;
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use super::apart::{LAP, LAP_FRAMES};
 use crate::TrackId;
 use crate::media::MAX_PAYLOAD_BYTES;
 
 /// The largest picture that is sent with a song, in bytes.
 pub const MAX_ARTWORK_BYTES: usize = 1 << 20;
-/// The number of a picture's first packet.
-pub const ARTWORK: u64 = 2_000_003_000;
 /// The maximum number of packets in a picture.
 const MAX_PACKETS: u16 = MAX_ARTWORK_BYTES.div_ceil(MAX_PAYLOAD_BYTES) as u16;
-
-const _: () = assert!(
-    ARTWORK >= LAP + LAP_FRAMES * 2,
-    "pieces of a track have these numbers"
-);
 
 /// A reference to a song's artwork: its id and its number of packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
@@ -52,9 +43,9 @@ impl ArtworkRef {
         self.packets.get() <= MAX_PACKETS
     }
 
-    /// The numbers of its packets.
-    pub fn numbers(&self) -> Range<u64> {
-        ARTWORK..ARTWORK + u64::from(self.packets.get())
+    /// The number of its packets.
+    pub fn packet_count(&self) -> u64 {
+        self.packets.get().into()
     }
 }
 

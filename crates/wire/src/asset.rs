@@ -1,14 +1,9 @@
-//! The kinds of packet sequence that nodes store and copy, and their addresses on the wire.
-//!
-//! The released node API addresses everything as a track id and a frame number. Joints and artwork therefore travel under reserved frame
-//! numbers, and joints under the inverted id of their track. The rest of the program uses [`Asset`] and counts packets from 0.
+//! The kinds of packet sequence that nodes store and copy. Each counts its packets from 0.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::TrackId;
-use crate::apart::{BEGINNING, ENDING, LAP, pieces_of};
-use crate::artwork::ARTWORK;
 
 /// A sequence of packets.
 #[derive(
@@ -45,56 +40,32 @@ pub enum Joint {
 }
 
 impl Asset {
-    /// The asset and the packet number at a wire address.
-    pub fn at(track: TrackId, k: u64) -> (Asset, u64) {
-        let joint = |joint| Asset::Joint(pieces_of(track), joint);
-        match k {
-            ..ENDING => (Asset::Audio(track), k),
-            ENDING..BEGINNING => (joint(Joint::Ending), k - ENDING),
-            BEGINNING..LAP => (joint(Joint::Beginning), k - BEGINNING),
-            LAP..ARTWORK => (joint(Joint::Lap), k - LAP),
-            ARTWORK.. => (Asset::Artwork(track), k - ARTWORK),
+    /// The asset with this id and this [kind](Asset::kind); `None` if there is no such kind.
+    pub fn of_kind(id: TrackId, kind: u8) -> Option<Asset> {
+        match kind {
+            0 => Some(Asset::Audio(id)),
+            1 => Some(Asset::Joint(id, Joint::Ending)),
+            2 => Some(Asset::Joint(id, Joint::Beginning)),
+            3 => Some(Asset::Joint(id, Joint::Lap)),
+            4 => Some(Asset::Artwork(id)),
+            _ => None,
         }
     }
 
-    /// The wire address of packet `k`.
-    pub fn address(self, k: u64) -> (TrackId, u64) {
-        let (track, first) = match self {
-            Asset::Audio(track) => (track, 0),
-            Asset::Joint(track, Joint::Ending) => (pieces_of(track), ENDING),
-            Asset::Joint(track, Joint::Beginning) => (pieces_of(track), BEGINNING),
-            Asset::Joint(track, Joint::Lap) => (pieces_of(track), LAP),
-            Asset::Artwork(picture) => (picture, ARTWORK),
-        };
-        (track, first.saturating_add(k))
+    /// The number that names the asset together with its id, in a block and in a request for blocks.
+    pub fn kind(self) -> u8 {
+        match self {
+            Asset::Audio(_) => 0,
+            Asset::Joint(_, Joint::Ending) => 1,
+            Asset::Joint(_, Joint::Beginning) => 2,
+            Asset::Joint(_, Joint::Lap) => 3,
+            Asset::Artwork(_) => 4,
+        }
     }
 
     /// The id of the encoding or picture.
     pub fn id(self) -> TrackId {
         let (Asset::Audio(id) | Asset::Joint(id, _) | Asset::Artwork(id)) = self;
         id
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn assets_have_their_released_addresses() {
-        let (id, inverted) = (TrackId([0x0f; 16]), TrackId([0xf0; 16]));
-        for (asset, address) in [
-            (Asset::Audio(id), (id, 7)),
-            (Asset::Joint(id, Joint::Ending), (inverted, 2_000_000_007)),
-            (
-                Asset::Joint(id, Joint::Beginning),
-                (inverted, 2_000_001_007),
-            ),
-            (Asset::Joint(id, Joint::Lap), (inverted, 2_000_002_007)),
-            (Asset::Artwork(id), (id, 2_000_003_007)),
-        ] {
-            assert_eq!(asset.address(7), address);
-            assert_eq!(Asset::at(address.0, address.1), (asset, 7));
-        }
     }
 }

@@ -1,27 +1,28 @@
 //! Blocks of frames for bulk transfer, with their integrity check.
 //!
-//! A block is up to [`BLOCK_FRAMES`] consecutive frames of one track, with a BLAKE3 hash of its contents. A copy can thus be verified
+//! A block is up to [`BLOCK_FRAMES`] consecutive packets of one asset, with a BLAKE3 hash of its contents. A copy can thus be verified
 //! second by second while the track is still growing. All numbers are big-endian:
 //!
-//! `track 16 · first u64 · count u8 · hash 32 · count × (length u16 · packet)`
+//! `kind u8 · id 16 · first u64 · count u8 · hash 32 · count × (length u16 · packet)`
 
 use thiserror::Error;
 
+use super::asset::Asset;
 use super::ids::TrackId;
 use super::media::MAX_PAYLOAD_BYTES;
 
 /// Frames in a block: one second.
 pub const BLOCK_FRAMES: u64 = 50;
-/// The size of the header: track, first frame, count and hash.
-const HEADER_BYTES: usize = 16 + 8 + 1 + 32;
+/// The size of the header: kind, id, first frame, count and hash.
+const HEADER_BYTES: usize = 1 + 16 + 8 + 1 + 32;
 /// The maximum number of frames in a track, so that an index fits in 32 bits.
 pub const MAX_TRACK_FRAMES: u64 = 1 << 32;
 
-/// Consecutive frames of one track.
+/// Consecutive packets of one asset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block<'a> {
-    /// The track that the frames belong to.
-    pub track: TrackId,
+    /// The asset that the packets belong to.
+    pub asset: Asset,
     /// The frame number of the first packet.
     pub first: u64,
     /// The packets, 1 to [`BLOCK_FRAMES`].
@@ -34,7 +35,7 @@ pub enum BlockError {
     /// The input ends before the block does.
     #[error("block of frames cut short: {0} bytes")]
     Truncated(usize),
-    /// The packet count, a packet's length or the first frame number is out of range.
+    /// The kind of asset, the packet count, a packet's length or the first frame number is out of range.
     #[error("block of frames with {what} of {value}")]
     Range {
         /// The field that is out of range.
@@ -66,7 +67,12 @@ impl<'a> Block<'a> {
     pub fn parse(bytes: &'a [u8]) -> Result<(Block<'a>, &'a [u8]), BlockError> {
         let truncated = BlockError::Truncated(bytes.len());
         let (header, mut rest) = bytes.split_at_checked(HEADER_BYTES).ok_or(truncated)?;
-        let (track, header) = header.split_first_chunk::<16>().ok_or(truncated)?;
+        let (&kind, header) = header.split_first().ok_or(truncated)?;
+        let (id, header) = header.split_first_chunk::<16>().ok_or(truncated)?;
+        let asset = Asset::of_kind(TrackId(*id), kind).ok_or(BlockError::Range {
+            what: "a kind",
+            value: kind.into(),
+        })?;
         let (first, header) = header.split_first_chunk::<8>().ok_or(truncated)?;
         let (count, hash) = header.split_first().ok_or(truncated)?;
         let first = u64::from_be_bytes(*first);
@@ -100,7 +106,7 @@ impl<'a> Block<'a> {
             rest = after;
         }
         let block = Block {
-            track: TrackId(*track),
+            asset,
             first,
             packets,
         };
@@ -113,7 +119,8 @@ impl<'a> Block<'a> {
     /// Appends the block to `out`.
     pub fn write(&self, out: &mut Vec<u8>) {
         debug_assert!((1..=BLOCK_FRAMES as usize).contains(&self.packets.len()));
-        out.extend_from_slice(&self.track.0);
+        out.push(self.asset.kind());
+        out.extend_from_slice(&self.asset.id().0);
         out.extend_from_slice(&self.first.to_be_bytes());
         out.push(self.packets.len() as u8);
         out.extend_from_slice(&self.hash());
@@ -125,7 +132,8 @@ impl<'a> Block<'a> {
 
     fn hash(&self) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new();
-        hasher.update(&self.track.0);
+        hasher.update(&[self.asset.kind()]);
+        hasher.update(&self.asset.id().0);
         hasher.update(&self.first.to_be_bytes());
         for packet in &self.packets {
             hasher.update(&(packet.len() as u16).to_be_bytes());
@@ -138,6 +146,7 @@ impl<'a> Block<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::asset::Joint;
     use proptest::prelude::*;
 
     fn bytes_of(block: &Block<'_>) -> Vec<u8> {
@@ -148,7 +157,7 @@ mod tests {
 
     fn block<'a>(packets: &[&'a [u8]]) -> Block<'a> {
         Block {
-            track: TrackId([9; 16]),
+            asset: Asset::Audio(TrackId([9; 16])),
             first: 100,
             packets: packets.to_vec(),
         }
@@ -169,16 +178,35 @@ mod tests {
                 good[..good.len() - 1].to_vec(),
                 BlockError::Truncated(good.len() - 1),
             ),
-            (with(24, 0), range("a count", 0)),
-            (with(24, 51), range("a count", 51)),
-            (with(16, 1), range("a first frame", (1 << 56) + 100)),
-            (with(58, 0), range("a packet", 0)),
-            (with(57, 9), range("a packet", 9 * 256 + 2)),
-            (with(59, 9), BlockError::Hash(100)),
+            (with(25, 0), range("a count", 0)),
+            (with(25, 51), range("a count", 51)),
+            (with(17, 1), range("a first frame", (1 << 56) + 100)),
+            (with(59, 0), range("a packet", 0)),
+            (with(58, 9), range("a packet", 9 * 256 + 2)),
+            (with(60, 9), BlockError::Hash(100)),
+            (with(1, 1), BlockError::Hash(100)),
             (with(0, 1), BlockError::Hash(100)),
+            (with(0, 5), range("a kind", 5)),
         ];
         for (bytes, error) in table {
             assert_eq!(Block::parse(&bytes), Err(error));
+        }
+    }
+
+    #[test]
+    fn block_names_its_asset() {
+        let id = TrackId([9; 16]);
+        let joints =
+            [Joint::Ending, Joint::Beginning, Joint::Lap].map(|joint| Asset::Joint(id, joint));
+        for asset in [Asset::Audio(id), Asset::Artwork(id)]
+            .into_iter()
+            .chain(joints)
+        {
+            let bytes = bytes_of(&Block {
+                asset,
+                ..block(&[&[1]])
+            });
+            assert_eq!(Block::parse(&bytes).unwrap().0.asset, asset);
         }
     }
 

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use super::artwork::ArtworkRef;
-use super::asset::Asset;
+use super::asset::{Asset, Joint};
 use super::{FrameIndex, TrackId};
 use crate::time::Instant;
 
@@ -20,6 +20,22 @@ pub trait Frames {
     fn held_from(&self, track: TrackId, k: u64) -> u64;
     /// One past the last frame of a track that is held.
     fn end(&self, track: TrackId) -> u64;
+    /// Packet `k` of a track's joint, if it is held.
+    fn joint_packet(&self, _track: TrackId, _joint: Joint, _k: u64) -> Option<&[u8]> {
+        None
+    }
+    /// The number of consecutive packets of a track's joint that are held, from packet `k` on.
+    fn joint_held_from(&self, _track: TrackId, _joint: Joint, _k: u64) -> u64 {
+        0
+    }
+    /// Packet `k` of a picture, if it is held.
+    fn artwork_packet(&self, _picture: TrackId, _k: u64) -> Option<&[u8]> {
+        None
+    }
+    /// The number of consecutive packets of a picture that are held, from packet `k` on.
+    fn artwork_held_from(&self, _picture: TrackId, _k: u64) -> u64 {
+        0
+    }
     /// Whether there is room for a picture in addition to the music.
     fn has_room_for(&self, _artwork: ArtworkRef) -> bool {
         true
@@ -52,14 +68,20 @@ pub trait Frames {
 impl Asset {
     /// Packet `k`, if `frames` holds it.
     pub fn packet(self, k: u64, frames: &dyn Frames) -> Option<&[u8]> {
-        let (track, k) = self.address(k);
-        frames.packet(track, k)
+        match self {
+            Asset::Audio(track) => frames.packet(track, k),
+            Asset::Joint(track, joint) => frames.joint_packet(track, joint, k),
+            Asset::Artwork(picture) => frames.artwork_packet(picture, k),
+        }
     }
 
     /// The number of consecutive packets that `frames` holds, from packet `k` on.
     pub fn held_from(self, k: u64, frames: &dyn Frames) -> u64 {
-        let (track, k) = self.address(k);
-        frames.held_from(track, k)
+        match self {
+            Asset::Audio(track) => frames.held_from(track, k),
+            Asset::Joint(track, joint) => frames.joint_held_from(track, joint, k),
+            Asset::Artwork(picture) => frames.artwork_held_from(picture, k),
+        }
     }
 
     /// One past the last packet that `frames` holds. Only audio can have holes.
@@ -73,8 +95,8 @@ impl Asset {
 
 /// A store for received frames, from which they can be replayed, resent as repairs and copied.
 pub trait Replica: Frames {
-    /// Stores frame `k` of a track.
-    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]);
+    /// Stores packet `k` of an asset.
+    fn store(&mut self, asset: Asset, k: u64, packet: &[u8]);
 }
 
 /// The sound under the announcements in one frame.

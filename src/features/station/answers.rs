@@ -109,24 +109,28 @@ pub(crate) fn may_upload(view: &NodeView<'_>) -> Result<(), RequestError> {
 pub(crate) fn frames(
     view: &NodeView<'_>,
     GetFrames {
-        track,
+        asset,
         from,
         is_exact,
         bytes,
     }: GetFrames,
 ) -> Result<FrameRun, RequestError> {
-    let library = view.store;
     let queue = view.engine.node().plan().queue();
-    let entry = if is_exact {
-        queue.by_encoding(track)
-    } else {
-        queue.resolve(track)
+    let entry = match asset {
+        Asset::Audio(track) if is_exact => queue.by_encoding(track),
+        Asset::Audio(track) => queue.resolve(track),
+        Asset::Joint(..) | Asset::Artwork(_) => None,
     };
-    if entry.is_none() && library.end(track).max(library.held_from(track, from)) == 0 {
-        return Err(RequestError::NoSuchTrack(track));
+    if entry.is_none()
+        && asset
+            .held_end(view.store)
+            .max(asset.held_from(from, view.store))
+            == 0
+    {
+        return Err(RequestError::NoSuchTrack(asset.id()));
     }
-    let encoding = entry.map_or(track, |entry| entry.encoding);
-    let (bytes, next) = library.blocks(encoding, from, bytes.min(MAX_PIECE_BYTES));
+    let asset = entry.map_or(asset, |entry| Asset::Audio(entry.encoding));
+    let (bytes, next) = view.store.blocks(asset, from, bytes.min(MAX_PIECE_BYTES));
     let length = entry.and_then(|entry| entry.frames());
     Ok(FrameRun {
         bytes,
@@ -148,14 +152,14 @@ pub(crate) fn file(
         .filter(|frames| held >= *frames && *frames > 0);
     let frames = frames.ok_or(RequestError::Incomplete { track, held })?;
     let joint = |joint| {
-        let (id, first) = Asset::Joint(entry.encoding, joint).address(0);
-        (id, first..first + view.store.held_from(id, first))
+        let asset = Asset::Joint(entry.encoding, joint);
+        (asset, 0..asset.held_from(0, view.store))
     };
     let beginning = joint(Joint::Beginning);
-    let replaced = (beginning.1.end - beginning.1.start).min(frames);
+    let replaced = beginning.1.end.min(frames);
     let parts = [
         beginning,
-        (entry.encoding, replaced..frames),
+        (Asset::Audio(entry.encoding), replaced..frames),
         joint(Joint::Ending),
     ]
     .into_iter();

@@ -11,6 +11,7 @@ use crate::sources::upload::uploads::Upload;
 use lanradio_catalog::SongId;
 use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::{VolumeChange, Weight};
 use lanradio_wire::{PlanDigest, Slot, StationId, TrackId};
@@ -113,11 +114,11 @@ impl Request for GetPlan {
 /// A run of a track's frames.
 #[derive(Debug)]
 pub struct GetFrames {
-    /// The track to read.
-    pub track: TrackId,
+    /// The packets to read.
+    pub asset: Asset,
     /// The index of the first frame.
     pub from: u64,
-    /// `track` names an encoding. Otherwise it may also name a song, which stands for its current encoding.
+    /// The id is that of an encoding. Otherwise the id of audio may also name a song, which stands for its current encoding.
     pub is_exact: bool,
     /// The approximate size of the response. The node has a limit of its own.
     pub bytes: usize,
@@ -155,8 +156,8 @@ pub struct TrackFile {
     pub title: String,
     /// The track's artist; may be empty.
     pub artist: String,
-    /// The addresses of its packets, in order.
-    pub parts: Vec<(TrackId, Range<u64>)>,
+    /// Its packets, in order.
+    pub parts: Vec<(Asset, Range<u64>)>,
 }
 
 /// The frames on air, for a stream or the web page. The response is `None` while the node receives no station.

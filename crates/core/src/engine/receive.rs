@@ -297,8 +297,8 @@ impl Engine {
 
     fn keep(&mut self, packet: &MediaPacket<'_>, replica: &mut dyn Replica) {
         self.node.keep_mixed(packet);
-        if let Some((track, k)) = self.node.place(packet) {
-            replica.store(track, k, packet.payload);
+        if let Some((asset, k)) = self.node.place(packet) {
+            replica.store(asset, k, packet.payload);
         }
     }
 }

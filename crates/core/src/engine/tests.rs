@@ -9,6 +9,7 @@ use crate::playout::store::Via;
 use crate::station::node::Fetch;
 use crate::station::queue::{EntryId, Finished, Label, Place, Turn};
 use crate::station::supplier::{EncoderEvent, NewSong};
+use lanradio_wire::asset::Asset;
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::frames::Replica;
 use lanradio_wire::ids::Numbering;
@@ -40,8 +41,8 @@ impl Frames for Shelf {
 }
 
 impl Replica for Shelf {
-    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]) {
-        self.0.insert((track, k), packet.to_vec());
+    fn store(&mut self, asset: Asset, k: u64, packet: &[u8]) {
+        self.0.insert((asset.id(), k), packet.to_vec());
     }
 }
 
@@ -131,7 +132,7 @@ impl Room {
     fn add_song(&mut self) {
         let sender = &mut self.computers[0];
         for k in 0..FRAMES {
-            sender.shelf.store(SONG, k, &[0xfc, k as u8]);
+            sender.shelf.store(Asset::Audio(SONG), k, &[0xfc, k as u8]);
         }
         let node = &mut sender.engine.node;
         let id = EntryId(SONG.0);
@@ -210,8 +211,8 @@ impl Room {
                 node.handle_plan(request.digest, &plan.unwrap(), self.now)
                     .unwrap();
             }
-            NodeOutput::Fetch(Fetch::Frames { track, first, .. }) => {
-                let copied = self.computers[other].shelf.0.range((track, first)..);
+            NodeOutput::Fetch(Fetch::Frames { asset, first, .. }) => {
+                let copied = self.computers[other].shelf.0.range((asset.id(), first)..);
                 let copied: Vec<_> = copied.map(|(at, packet)| (*at, packet.clone())).collect();
                 let computer = &mut self.computers[number];
                 computer.shelf.0.extend(copied);
@@ -285,14 +286,15 @@ fn lost_frames_are_repaired_from_the_replica_or_by_the_sender() {
 }
 
 #[test]
-fn node_without_multicast_polls_a_legacy_leader_and_plays_on() {
+fn node_without_multicast_subscribes_and_plays_on() {
     let mut room = Room::new(false);
     room.run_for(3_000);
     room.computers[1].lacks_multicast = true;
     room.run_for(8_000);
     let listener = &room.computers[1];
     assert_eq!(listener.health_events, [HealthEvent::Outage]);
-    assert!(listener.engine.must_poll());
+    assert_eq!(room.computers[0].engine.subscriber_count(), 1);
+    assert!(!listener.engine.must_poll());
     let last = listener.played.last().unwrap();
     assert!(last.0 > 450, "{last}");
     // Until the listener detects the outage it requests every frame, and the sender's repair budget does not cover them all.

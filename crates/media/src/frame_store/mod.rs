@@ -3,6 +3,7 @@
 //! The frame store never evicts anything by itself: `features::station::member::memory` decides which track is needed least. A copy that
 //! does not fit is refused, and the caller is informed.
 
+mod joints;
 mod silence;
 mod whole;
 
@@ -13,9 +14,11 @@ use super::copied_track::CopiedTrack;
 use super::picture::Picture;
 use super::shelf::{Held, Shelf};
 use super::track::{Digest, PushError, Track};
+use joints::Joints;
 use lanradio_wire::TrackId;
-use lanradio_wire::apart::{Apart, BEGINNING, ENDING, LAP, pieces_of};
-use lanradio_wire::artwork::{ARTWORK, ArtworkRef};
+use lanradio_wire::apart::Apart;
+use lanradio_wire::artwork::ArtworkRef;
+use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::block::{BLOCK_FRAMES, Block};
 use lanradio_wire::frames::Frames;
 use lanradio_wire::frames::Replica;
@@ -34,8 +37,7 @@ pub struct FrameStore {
     /// Tracks that this node encoded.
     own: Shelf<Track>,
     copies: Shelf<CopiedTrack>,
-    /// The few extra frames that let a track start or end without its gapless neighbour, keyed by `pieces_of(track)`.
-    pieces: Shelf<CopiedTrack>,
+    joints: Shelf<Joints>,
     artwork: ArtworkStore,
     budget_bytes: u64,
 }
@@ -69,7 +71,7 @@ impl FrameStore {
         FrameStore {
             own: Shelf::new(),
             copies: Shelf::new(),
-            pieces: Shelf::new(),
+            joints: Shelf::new(),
             artwork: ArtworkStore::new(budget_bytes),
             budget_bytes,
         }
@@ -125,52 +127,61 @@ impl FrameStore {
 
     /// Stores the alternative ending and beginning that let each of two gapless tracks play without the other.
     pub fn keep_apart(&mut self, [first, second]: [TrackId; 2], apart: &Apart) {
-        for (k, packet) in (ENDING..).zip(&apart.ending) {
-            self.keep_piece(pieces_of(first), k, packet);
-        }
-        for (k, packet) in (BEGINNING..).zip(&apart.beginning) {
-            self.keep_piece(pieces_of(second), k, packet);
-        }
+        self.keep_joint(first, Joint::Ending, &apart.ending);
+        self.keep_joint(second, Joint::Beginning, &apart.beginning);
     }
 
     /// Stores the frames that join the last track of a loop to the first.
     pub fn keep_lap(&mut self, last: TrackId, lap: &Apart) {
-        let ending = (ENDING..).zip(&lap.ending);
-        for (k, packet) in ending.chain((LAP..).zip(&lap.beginning)) {
-            self.keep_piece(pieces_of(last), k, packet);
+        self.keep_joint(last, Joint::Ending, &lap.ending);
+        self.keep_joint(last, Joint::Lap, &lap.beginning);
+    }
+
+    /// Stores a joint that was encoded here or read from disk. This may exceed the budget.
+    pub fn keep_joint(
+        &mut self,
+        track: TrackId,
+        joint: Joint,
+        packets: impl IntoIterator<Item: AsRef<[u8]>>,
+    ) {
+        for (k, packet) in (0..).zip(packets) {
+            self.keep_joint_packet(track, joint, k, packet.as_ref());
         }
     }
 
-    fn keep_piece(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
-        let new = || CopiedTrack::new(track);
-        Kept::of(
-            self.pieces
-                .edit_or(track, new, |pieces| pieces.insert(k, packet)),
-        )
+    /// Keeps packet `k` of an asset that comes from another node.
+    pub fn keep(&mut self, asset: Asset, k: u64, packet: &[u8]) -> Kept {
+        match asset {
+            Asset::Audio(track) => self.keep_frame(track, k, packet),
+            Asset::Joint(track, joint) => {
+                let has_place = self.joints.len() < MAX_COPIES || self.joints.contains(track);
+                if has_place && !self.is_full() {
+                    self.keep_joint_packet(track, joint, k, packet)
+                } else {
+                    Kept::Full
+                }
+            }
+            Asset::Artwork(picture) => {
+                if !self.is_full() && self.artwork.keep(picture, k, packet) {
+                    Kept::New
+                } else {
+                    Kept::Known
+                }
+            }
+        }
     }
 
-    /// Keeps frame `k` of a track that another node encodes.
-    pub fn keep(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
-        if k >= ARTWORK {
-            return if !self.is_full() && self.artwork.keep(track, k, packet) {
-                Kept::New
-            } else {
-                Kept::Known
-            };
-        }
+    fn keep_joint_packet(&mut self, track: TrackId, joint: Joint, k: u64, packet: &[u8]) -> Kept {
+        let insert = |joints: &mut Joints| joints.get_mut(joint).insert(k, packet);
+        Kept::of(self.joints.edit_or(track, || Joints::new(track), insert))
+    }
+
+    fn keep_frame(&mut self, track: TrackId, k: u64, packet: &[u8]) -> Kept {
         if self.own.contains(track) {
             return Kept::Known;
         }
         if self.is_full() {
             return Kept::Full;
-        }
-        if k >= ENDING {
-            let is_known = self.pieces.contains(track);
-            return if self.pieces.len() < MAX_COPIES || is_known {
-                self.keep_piece(track, k, packet)
-            } else {
-                Kept::Full
-            };
         }
         if self.copies.len() >= MAX_COPIES && !self.copies.contains(track) {
             return Kept::Full;
@@ -194,20 +205,20 @@ impl FrameStore {
 
     /// Serialises consecutive frames from `first` on as blocks, and returns them with the number of the next frame. It stops at a gap or
     /// after about `max_bytes`, but always includes the first frame.
-    pub fn blocks(&self, track: TrackId, first: u64, max_bytes: usize) -> (Vec<u8>, u64) {
+    pub fn blocks(&self, asset: Asset, first: u64, max_bytes: usize) -> (Vec<u8>, u64) {
         let mut out = Vec::new();
-        let end = first + self.held_from(track, first);
+        let end = first + asset.held_from(first, self);
         let mut at = first;
         while at < end && (at == first || out.len() < max_bytes) {
             let until = end.min((at / BLOCK_FRAMES + 1) * BLOCK_FRAMES);
             let mut block = Block {
-                track,
+                asset,
                 first: at,
                 packets: Vec::new(),
             };
             let mut bytes = out.len();
             while at < until && (at == first || bytes < max_bytes) {
-                let packet = self.packet(track, at);
+                let packet = asset.packet(at, self);
                 bytes += packet.map_or(0, <[u8]>::len);
                 block.packets.extend(packet);
                 at += 1;
@@ -234,7 +245,7 @@ impl FrameStore {
                 break;
             }
             if self.own.remove(track) | self.copies.remove(track) {
-                self.pieces.remove(pieces_of(track));
+                self.joints.remove(track);
                 dropped.push(track);
             }
         }
@@ -245,15 +256,12 @@ impl FrameStore {
     pub fn retain(&mut self, is_needed: impl Fn(TrackId) -> bool) {
         self.copies.retain(&is_needed);
         let own = &self.own;
-        self.pieces.retain(|pieces_id| {
-            let track = pieces_of(pieces_id);
-            is_needed(pieces_id) || is_needed(track) || own.contains(track)
-        });
+        self.joints
+            .retain(|track| is_needed(track) || own.contains(track));
     }
 
     /// Drops the frames of a track before frame `k`.
     pub fn forget_before(&mut self, track: TrackId, k: u64) {
-        let (track, k) = position_in_track(track, k);
         self.own.edit(track, |own| own.drop_before(k));
         self.copies.edit(track, |copy| copy.drop_before(k));
     }
@@ -289,7 +297,7 @@ impl FrameStore {
     pub fn bytes_held(&self) -> u64 {
         self.own.bytes_held()
             + self.copies.bytes_held()
-            + self.pieces.bytes_held()
+            + self.joints.bytes_held()
             + self.artwork.bytes_held()
     }
 }
@@ -306,30 +314,15 @@ impl Held for CopiedTrack {
     }
 }
 
-/// Maps a frame of an alternative beginning or ending to the matching position in its track. Other frames map to themselves.
-fn position_in_track(track: TrackId, k: u64) -> (TrackId, u64) {
-    match k {
-        ..ENDING => (track, k),
-        ENDING..BEGINNING => (pieces_of(track), k),
-        BEGINNING.. => (pieces_of(track), 0),
-    }
-}
-
 impl Replica for FrameStore {
-    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]) {
+    fn store(&mut self, asset: Asset, k: u64, packet: &[u8]) {
         // A frame that does not fit is copied later or not at all. Playback does not depend on it.
-        let _ = self.keep(track, k, packet);
+        let _ = self.keep(asset, k, packet);
     }
 }
 
 impl Frames for FrameStore {
     fn packet(&self, track: TrackId, k: u64) -> Option<&[u8]> {
-        if k >= ARTWORK {
-            return self.artwork.get(track, k);
-        }
-        if k >= ENDING {
-            return self.pieces.get(track)?.get(k);
-        }
         match self.own.get(track) {
             Some(own) => own.get(k),
             None => self.copies.get(track)?.get(k),
@@ -337,15 +330,6 @@ impl Frames for FrameStore {
     }
 
     fn held_from(&self, track: TrackId, k: u64) -> u64 {
-        if k >= ARTWORK {
-            return self.artwork.held_from(track, k);
-        }
-        if k >= ENDING {
-            return self
-                .pieces
-                .get(track)
-                .map_or(0, |pieces| pieces.held_from(k));
-        }
         match self.own.get(track) {
             Some(own) if k >= own.first_held() => own.len().saturating_sub(k),
             Some(_) => 0,
@@ -358,6 +342,23 @@ impl Frames for FrameStore {
             Some(own) => own.len(),
             None => self.copies.get(track).map_or(0, CopiedTrack::end),
         }
+    }
+
+    fn joint_packet(&self, track: TrackId, joint: Joint, k: u64) -> Option<&[u8]> {
+        self.joints.get(track)?.get(joint).get(k)
+    }
+
+    fn joint_held_from(&self, track: TrackId, joint: Joint, k: u64) -> u64 {
+        let joints = self.joints.get(track);
+        joints.map_or(0, |joints| joints.get(joint).held_from(k))
+    }
+
+    fn artwork_packet(&self, picture: TrackId, k: u64) -> Option<&[u8]> {
+        self.artwork.get(picture, k)
+    }
+
+    fn artwork_held_from(&self, picture: TrackId, k: u64) -> u64 {
+        self.artwork.held_from(picture, k)
     }
 
     fn can_hold(&self, track: TrackId, end: u64) -> bool {
@@ -403,15 +404,34 @@ mod tests {
             tracks.finish_track(id);
         }
         let copy = TrackId([9; 16]);
-        assert!(tracks.is_full() && tracks.keep(copy, 0, &PACKET) == Kept::Full);
+        assert!(tracks.is_full() && tracks.keep(Asset::Audio(copy), 0, &PACKET) == Kept::Full);
         assert_eq!(
             tracks.drop_tracks([ID[1], copy, ID[0], ID[2]], BUDGET),
             [ID[1]]
         );
-        assert!(!tracks.is_full() && tracks.keep(copy, 0, &PACKET) == Kept::New);
+        assert!(!tracks.is_full() && tracks.keep(Asset::Audio(copy), 0, &PACKET) == Kept::New);
         assert_eq!(ID.map(|id| tracks.held(id)), [200, 0, 200]);
         assert_eq!(tracks.drop_tracks([copy, ID[0]], 0), [copy, ID[0]]);
         assert_eq!((tracks.held(copy), tracks.end(ID[2])), (0, 200));
+    }
+
+    #[test]
+    fn assets_with_one_id_are_kept_and_served_apart() {
+        let mut store = FrameStore::new(BUDGET);
+        let joints =
+            [Joint::Ending, Joint::Beginning, Joint::Lap].map(|joint| Asset::Joint(ID[0], joint));
+        let assets = [&[Asset::Audio(ID[0]), Asset::Artwork(ID[0])][..], &joints].concat();
+        for (byte, asset) in (1..).zip(&assets) {
+            assert_eq!(store.keep(*asset, 0, &[byte]), Kept::New);
+        }
+        for (byte, asset) in (1..).zip(&assets) {
+            let (bytes, next) = store.blocks(*asset, 0, 1_000);
+            let (block, _) = Block::parse(&bytes).unwrap();
+            assert_eq!((block.asset, next), (*asset, 1));
+            assert_eq!(block.packets, [[byte]]);
+        }
+        store.drop_tracks([ID[0]], 0);
+        assert_eq!(joints.map(|joint| joint.held_from(0, &store)), [0; 3]);
     }
 
     #[test]

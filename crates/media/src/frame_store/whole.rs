@@ -3,7 +3,6 @@
 use super::FrameStore;
 use crate::copied_track::CopiedTrack;
 use lanradio_wire::TrackId;
-use lanradio_wire::asset::{Asset, Joint};
 
 /// All frames of a track, checked against its hash. Building it is slow, but adding it to the frame store is fast.
 #[derive(Debug)]
@@ -34,18 +33,5 @@ impl FrameStore {
     pub fn keep_whole(&mut self, id: TrackId, track: WholeTrack) {
         self.drop_tracks([id], 0);
         self.copies.insert(id, track.0.renamed(id));
-    }
-
-    /// Keeps a joint of a track that [`FrameStore::keep_whole`] has stored.
-    pub fn keep_joint<'a>(
-        &mut self,
-        id: TrackId,
-        joint: Joint,
-        packets: impl Iterator<Item = &'a [u8]>,
-    ) {
-        for (k, packet) in (0..).zip(packets) {
-            let (pieces, k) = Asset::Joint(id, joint).address(k);
-            self.keep_piece(pieces, k, packet);
-        }
     }
 }

@@ -13,6 +13,7 @@ use super::live::LiveBuffer;
 use super::opus::{Decoder, Encoder, EncoderConfig, FRAME_VALUES, LOOKAHEAD, MAX_PACKET_BYTES};
 use ducking::Ducking;
 use lanradio_wire::artwork::ArtworkRef;
+use lanradio_wire::asset::Joint;
 use lanradio_wire::fade::linear_ramp;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::frames::{Recipe, Sound};
@@ -163,6 +164,22 @@ impl Frames for StoreAndMixer<'_> {
         self.0.end(track)
     }
 
+    fn joint_packet(&self, track: TrackId, joint: Joint, k: u64) -> Option<&[u8]> {
+        self.0.joint_packet(track, joint, k)
+    }
+
+    fn joint_held_from(&self, track: TrackId, joint: Joint, k: u64) -> u64 {
+        self.0.joint_held_from(track, joint, k)
+    }
+
+    fn artwork_packet(&self, picture: TrackId, k: u64) -> Option<&[u8]> {
+        self.0.artwork_packet(picture, k)
+    }
+
+    fn artwork_held_from(&self, picture: TrackId, k: u64) -> u64 {
+        self.0.artwork_held_from(picture, k)
+    }
+
     fn can_hold(&self, track: TrackId, end: u64) -> bool {
         self.0.can_hold(track, end)
     }
@@ -197,6 +214,7 @@ impl Frames for StoreAndMixer<'_> {
 mod tests {
     use super::*;
     use crate::loudness::tests::{decoded, encoded, peak_db, silence, tone};
+    use lanradio_wire::asset::Asset;
 
     /// Mixes 1 s of a voice from 0.5 s on into 4 s of music, with the timeline's ramps.
     fn announced(music_db: f64, voice: &[f32]) -> Vec<f32> {
@@ -204,7 +222,7 @@ mod tests {
         let mut store = FrameStore::new(1 << 20);
         for (track, sound) in tracks.into_iter().zip([&tone(4.0, music_db)[..], voice]) {
             for (packet, k) in encoded(sound).iter().zip(0..) {
-                store.keep(track, k, packet);
+                store.keep(Asset::Audio(track), k, packet);
             }
         }
         let gain = |k: u64| {
@@ -212,7 +230,7 @@ mod tests {
             10f32.powf(-0.75 * depth.clamp(0.0, 1.0))
         };
         let recipe = |FrameIndex(k)| Recipe {
-            music: Sound::Stored(lanradio_wire::asset::Asset::Audio(tracks[0]), k),
+            music: Sound::Stored(Asset::Audio(tracks[0]), k),
             gain: [gain(k), gain(k + 1)],
             voice: (25..75).contains(&k).then(|| (tracks[1], k - 25)),
         };
@@ -261,10 +279,10 @@ mod tests {
         let mut packet = [0; MAX_PACKET_BYTES];
         for (frame, k) in tone.chunks(FRAME_VALUES).zip(0..) {
             let length = encoder.encode(frame, &mut packet).unwrap();
-            store.keep(track, k, &packet[..length]);
+            store.keep(Asset::Audio(track), k, &packet[..length]);
         }
         let recipe = |index: FrameIndex| Recipe {
-            music: Sound::Stored(lanradio_wire::asset::Asset::Audio(track), index.0),
+            music: Sound::Stored(Asset::Audio(track), index.0),
             gain: [1.0; 2],
             voice: None,
         };

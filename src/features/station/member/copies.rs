@@ -15,6 +15,7 @@ use lanradio_core::station::queue::{Entry, SharedEntry};
 use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_media::frame_store::Kept;
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::block::Block;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{PlanDigest, TrackId};
@@ -57,7 +58,7 @@ impl Copies {
 #[derive(Clone, Copy)]
 enum Purpose {
     Plan(PlanDigest),
-    Frames(TrackId),
+    Frames(Asset),
     Proposal,
 }
 
@@ -82,8 +83,8 @@ impl Member {
                 }
             }
             (Purpose::Plan(_), Err(error)) => self.count_failure(purpose, from, &error, now),
-            (Purpose::Frames(track), result) => {
-                let has_new_frames = self.handle_piece(track, from, result, now);
+            (Purpose::Frames(asset), result) => {
+                let has_new_frames = self.handle_piece(asset, from, result, now);
                 self.engine
                     .handle_frames(has_new_frames, fetched.transfer, now);
             }
@@ -106,7 +107,7 @@ impl Member {
             }
             Fetch::Frames {
                 from,
-                track,
+                asset,
                 first,
                 bytes,
             } => {
@@ -114,8 +115,9 @@ impl Member {
                 self.copies
                     .pending
                     .retain(|_, (purpose, _)| !matches!(purpose, Purpose::Frames(_)));
-                let path = format!("/tracks/{track}?from={first}&bytes={bytes}&once");
-                self.request(Purpose::Frames(track), from, path, None);
+                let (id, kind) = (asset.id(), asset.kind());
+                let path = format!("/tracks/{id}?kind={kind}&from={first}&bytes={bytes}&once");
+                self.request(Purpose::Frames(asset), from, path, None);
             }
         }
     }
@@ -173,7 +175,7 @@ impl Member {
     /// Keeps what has arrived of a piece, even if the rest has not. Returns whether any frame was new.
     fn handle_piece(
         &mut self,
-        track: TrackId,
+        asset: Asset,
         from: SocketAddr,
         result: Result<Vec<u8>, FetchError>,
         now: Instant,
@@ -186,11 +188,11 @@ impl Member {
             }) => whole_blocks(bytes),
             Err(_) => &[][..],
         };
-        let has_new_frames = self.keep_blocks(track, blocks);
+        let has_new_frames = self.keep_blocks(asset, blocks);
         if has_new_frames {
             self.copies.stalls.handle_growth();
         } else if let Err(error) = &result {
-            self.count_failure(Purpose::Frames(track), from, error, now);
+            self.count_failure(Purpose::Frames(asset), from, error, now);
         } else if !blocks.is_empty() && !self.frames.is_full() {
             // The link is so slow that the frames were on air before they arrived.
             let cause = StallCause::NoProgress;
@@ -235,12 +237,12 @@ impl Member {
     }
 
     /// Stores the frames of a response. Returns whether any of them was new.
-    fn keep_blocks(&mut self, track: TrackId, bytes: &[u8]) -> bool {
+    fn keep_blocks(&mut self, asset: Asset, bytes: &[u8]) -> bool {
         let mut rest = bytes;
         let mut has_new_frames = false;
         while !rest.is_empty() {
             let block = match Block::parse(rest) {
-                Ok((block, after)) if block.track == track => {
+                Ok((block, after)) if block.asset == asset => {
                     rest = after;
                     block
                 }
@@ -255,7 +257,7 @@ impl Member {
                 }
             };
             for (k, packet) in (block.first..).zip(&block.packets) {
-                match self.frames.keep(track, k, packet) {
+                match self.frames.keep(asset, k, packet) {
                     Kept::New => has_new_frames = true,
                     Kept::Full => {
                         self.report_full();

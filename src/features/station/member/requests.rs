@@ -13,6 +13,7 @@ use crate::features::station::view::NodeView;
 use crate::reporting::monitor::metrics;
 use lanradio_core::engine::RoomCommand;
 use lanradio_core::station::queue;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::control::EndReason;
 use lanradio_wire::control::State;
@@ -92,9 +93,11 @@ impl Member {
     }
 
     fn serve_frames(&mut self, request: GetFrames, now: Instant) -> Result<FrameRun, RequestError> {
-        let track = request.track;
+        let asset = request.asset;
         let run = answers::frames(&self.view(now), request)?;
-        if !run.bytes.is_empty() {
+        if let Asset::Audio(track) = asset
+            && !run.bytes.is_empty()
+        {
             self.engine.handle_served(track, run.next);
         }
         Ok(run)

@@ -9,17 +9,16 @@ use crate::features::station::member::Member;
 use crate::sources::encoder::{Encoded, Title, name};
 use lanradio_core::station::queue::{EntryId, Finished, Label, MAX_FRAMES};
 use lanradio_core::station::supplier::EncoderEvent;
-use lanradio_wire::apart::ENDING;
 use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
 
 /// The maximum number of pending titles. It exceeds the number of songs in the audio that is encoded ahead.
 const MAX_TITLES: usize = 256;
-/// A radio gets a new encoding after this many frames, a year's worth, because the frame numbers from [`ENDING`] on belong to joints.
+/// A radio gets a new encoding after this many frames, a year's worth, because no encoding may exceed [`MAX_FRAMES`].
 const RECORDING_FRAMES: u64 = 365 * 24 * 60 * MINUTE;
 /// After a seek, this many frames may exceed the cache: 30 s. The old encoding, which may fill it, is freed well before they have played.
 const SEEK_RESERVE_FRAMES: u64 = 1_500;
-const _: () = assert!(RECORDING_FRAMES < ENDING && ENDING < MAX_FRAMES);
+const _: () = assert!(RECORDING_FRAMES < MAX_FRAMES);
 
 impl MusicSource {
     /// Takes as many messages from each encoder as its pace allows.

@@ -24,6 +24,7 @@ use crate::features::station::songs::track_id;
 use lanradio_core::station::replication::MAX_PIECE_BYTES;
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_wire::TrackId;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::block::Block;
 
 /// The interval at which a growing track is polled.
@@ -48,6 +49,9 @@ pub(super) fn describe(api: &mut Description) {
 
 #[derive(Deserialize)]
 struct TrackQuery {
+    /// The [kind](Asset::kind) of asset, which is audio by default.
+    #[serde(default)]
+    kind: u8,
     #[serde(default)]
     from: u64,
     /// If present, only the frames that exist now are sent, without waiting for more.
@@ -64,7 +68,8 @@ async fn track(
 ) -> HttpResult {
     let Query(query) = query.map_err(|_| {
         RequestError::Invalid(
-            "from must be a frame number and bytes a size, as in ?from=250&bytes=16000".into(),
+            "kind and from must be numbers and bytes a size, as in ?kind=0&from=250&bytes=16000"
+                .into(),
         )
     })?;
     let of_file = name.strip_suffix(".opus");
@@ -91,14 +96,14 @@ impl RouteClient {
         let pieces = futures_util::stream::try_unfold(
             initial,
             move |(client, mut parts, mut file)| async move {
-                let Some((track, part)) = parts.first_mut() else {
+                let Some((asset, part)) = parts.first_mut() else {
                     return Ok(None);
                 };
-                let track = *track;
+                let asset = *asset;
                 let from = part.start;
                 let run = client
                     .call(GetFrames {
-                        track,
+                        asset,
                         from,
                         is_exact: true,
                         bytes: MAX_PIECE_BYTES,
@@ -125,10 +130,12 @@ impl RouteClient {
 
     /// Sends a track's frames: with `once` only those that exist now, and otherwise also the rest as the track grows.
     async fn frames(self, track: TrackId, query: TrackQuery) -> HttpResult {
+        let asset = Asset::of_kind(track, query.kind)
+            .ok_or_else(|| RequestError::Invalid("kind must be from 0 to 4".into()))?;
         let once = query.once.is_some();
         let first = self
             .call(GetFrames {
-                track,
+                asset,
                 from: query.from,
                 is_exact: once,
                 bytes: query.bytes.unwrap_or(MAX_PIECE_BYTES),
@@ -141,7 +148,7 @@ impl RouteClient {
         let pieces = futures_util::stream::unfold(initial, move |state| async move {
             match state {
                 Next::Piece(client, piece, next) => {
-                    Some((Ok(Bytes::from(piece)), client.next_piece(track, next).await))
+                    Some((Ok(Bytes::from(piece)), client.next_piece(asset, next).await))
                 }
                 // Abort the response instead of ending it, so that half a track does not look like a whole one.
                 Next::Stalled => Some((Err(std::io::ErrorKind::TimedOut), Next::Complete)),
@@ -153,12 +160,12 @@ impl RouteClient {
     }
 
     /// The next piece of a growing track, as soon as there is one.
-    async fn next_piece(self, track: TrackId, from: u64) -> Next {
+    async fn next_piece(self, asset: Asset, from: u64) -> Next {
         let mut waited = Duration::ZERO;
         loop {
             match self
                 .call(GetFrames {
-                    track,
+                    asset,
                     from,
                     is_exact: false,
                     bytes: MAX_PIECE_BYTES,

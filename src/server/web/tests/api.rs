@@ -1,6 +1,7 @@
 //! Routing, room volumes, announcements and the event stream.
 
 use super::*;
+use lanradio_wire::asset::{Asset, Joint};
 
 #[test]
 fn each_path_makes_its_request() {
@@ -28,10 +29,10 @@ fn each_path_makes_its_request() {
     check("/plan/00abcd?queue=7.9", None, &plan("7.9"));
     check("/queue", Some(b"new"), &propose);
     check(
-        &format!("/tracks/{track}?from=7&once&bytes=2300"),
+        &format!("/tracks/{track}?kind=3&from=7&once&bytes=2300"),
         None,
         &GetFrames {
-            track,
+            asset: Asset::Joint(track, Joint::Lap),
             from: 7,
             is_exact: true,
             bytes: 2_300,

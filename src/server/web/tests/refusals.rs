@@ -51,6 +51,7 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         ("GET /plan/xyz", "", 404, "hexadecimal"),
         ("GET /tracks/12", "", 404, "GET /programme"),
         (&format!("GET /tracks/{track}?from=x"), "", 400, "from"),
+        (&format!("GET /tracks/{track}?kind=5"), "", 400, "kind"),
         ("GET /tracks/%ff", "", 400, "UTF-8"),
         ("DELETE /status", "", 405, "use GET to read"),
         ("POST /status", "", 405, "use GET to read"),

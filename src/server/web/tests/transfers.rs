@@ -1,6 +1,7 @@
 //! Downloads of tracks and files, and uploads of songs.
 
 use super::*;
+use lanradio_wire::asset::Asset;
 
 /// A node that responds to each request for frames with `run(from)`.
 fn frames(mut run: impl FnMut(u64) -> FrameRun + Send) -> impl FnMut(MockCall) + Send {
@@ -193,7 +194,7 @@ fn file_is_assembled_from_pieces_and_aborted_if_one_is_lost() {
             let packets = (first..until).map(|_| &[0xfcu8, 1, 2][..]).collect();
             if first < lost_at {
                 Block {
-                    track,
+                    asset: Asset::Audio(track),
                     first,
                     packets,
                 }
@@ -209,7 +210,7 @@ fn file_is_assembled_from_pieces_and_aborted_if_one_is_lost() {
             MockCall::Station(StationCall::GetFile(call)) => call.reply.send(Ok(TrackFile {
                 title: "a title".into(),
                 artist: String::new(),
-                parts: vec![(track, 0..90), (track, 90..120)],
+                parts: vec![(Asset::Audio(track), 0..90), (Asset::Audio(track), 90..120)],
             })),
             call => pieces(call),
         });

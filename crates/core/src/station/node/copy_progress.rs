@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Node;
 use crate::station::queue::{Entry, SharedEntry};
 use lanradio_wire::TrackId;
-use lanradio_wire::apart::ENDING;
 
 /// The state of the copies of this node's songs that are still to be played.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,13 +72,10 @@ impl Node {
         progress
     }
 
-    /// Records that another node was sent the frames of an encoding up to `end`. Joints and artwork do not count.
+    /// Records that another node was sent the frames of an encoding up to `end`.
     pub(crate) fn handle_served(&mut self, encoding: TrackId, end: u64) {
         let queue = self.ctx.session.plan.queue();
         let served = &mut self.ctx.departure.served;
-        if end >= ENDING {
-            return;
-        }
         if !served.ends.contains_key(&encoding) {
             let encodings: BTreeSet<_> = queue.encoded().map(|entry| entry.encoding).collect();
             served.ends.retain(|known, _| encodings.contains(known));

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use crate::station::queue::EntryId;
 use crate::station::replication::PlanRequest;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::control::{EndReason, Message};
 use lanradio_wire::media::MediaPacket;
 use lanradio_wire::room::Volume;
-use lanradio_wire::{FrameIndex, NodeId, StationId, Term, TrackId};
+use lanradio_wire::{FrameIndex, NodeId, StationId, Term};
 
 /// A node's configuration.
 #[derive(Clone, Debug)]
@@ -82,13 +83,13 @@ pub enum Fetch {
         /// The request.
         request: PlanRequest,
     },
-    /// Fetch frames of a track: as many as are available and fit into one piece.
+    /// Fetch packets of an asset: as many as are available and fit into one piece.
     Frames {
         /// The address of the node API.
         from: SocketAddr,
-        /// The track.
-        track: TrackId,
-        /// The first frame that is missing.
+        /// The asset.
+        asset: Asset,
+        /// The first packet that is missing.
         first: u64,
         /// The size of the piece.
         bytes: usize,

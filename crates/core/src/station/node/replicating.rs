@@ -74,8 +74,8 @@ impl Node {
         self.ctx.timers.is_due = true;
     }
 
-    /// The address under which to store a packet of this station, if its sender follows the plan that this node holds.
-    pub(crate) fn place(&self, packet: &MediaPacket<'_>) -> Option<(TrackId, u64)> {
+    /// The asset and the number under which to store a packet of this station, if its sender follows the plan that this node holds.
+    pub(crate) fn place(&self, packet: &MediaPacket<'_>) -> Option<(Asset, u64)> {
         let element = packet.element;
         let plan = &self.ctx.session.plan;
         let index = self
@@ -84,11 +84,9 @@ impl Node {
             .numbering
             .index(element.index_high, packet.seq);
         let is_ours = packet.station == self.ctx.config.station && element.plan == plan.digest();
-        let (asset, k) = plan
-            .timeline
+        plan.timeline
             .packet_at(index)
-            .filter(|_| is_ours && !element.flags.has(Flags::MIXED))?;
-        Some(asset.address(k))
+            .filter(|_| is_ours && !element.flags.has(Flags::MIXED))
     }
 
     /// The encodings and announcements whose packets this node needs. `None` while it does not know the whole queue.
@@ -248,10 +246,9 @@ impl Node {
             .copier
             .poll_request(&session.plan, peers, wanted, frames)
         {
-            let (track, first) = asset.address(first);
             self.ctx.outputs.push_back(NodeOutput::Fetch(Fetch::Frames {
                 from,
-                track,
+                asset,
                 first,
                 bytes,
             }));

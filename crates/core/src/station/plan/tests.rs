@@ -26,15 +26,16 @@ impl Frames for Held {
         None
     }
 
-    fn held_from(&self, track: TrackId, k: u64) -> u64 {
-        match Asset::at(track, k).0 {
-            Asset::Audio(_) => LENGTH - k,
-            Asset::Joint(track, joint) if self.has_joints => match (track.0[0], joint) {
-                (1 | 3, Joint::Ending) => 2,
-                (2, Joint::Beginning) => BEGINNING_FRAMES,
-                (3, Joint::Lap) => LAP_FRAMES + 1,
-                _ => 0,
-            },
+    fn held_from(&self, _: TrackId, k: u64) -> u64 {
+        LENGTH - k
+    }
+
+    fn joint_held_from(&self, track: TrackId, joint: Joint, _: u64) -> u64 {
+        match (track.0[0], joint) {
+            _ if !self.has_joints => 0,
+            (1 | 3, Joint::Ending) => 2,
+            (2, Joint::Beginning) => BEGINNING_FRAMES,
+            (3, Joint::Lap) => LAP_FRAMES + 1,
             _ => 0,
         }
     }

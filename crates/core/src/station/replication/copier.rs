@@ -313,7 +313,7 @@ impl Copier {
                 .label
                 .artwork
                 .filter(|artwork| frames.has_room_for(*artwork))?;
-            let length = artwork.numbers().count() as u64;
+            let length = artwork.packet_count();
             let missing = lacking(
                 entry,
                 (Asset::Artwork(artwork.id), Some(length)),

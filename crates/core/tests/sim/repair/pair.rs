@@ -305,8 +305,8 @@ impl Pair {
                 self.send(number, channel, bytes);
             }
             NodeOutput::Fetch(Fetch::Plan { request, .. }) => self.fetch(InFlight::Plan(request)),
-            NodeOutput::Fetch(Fetch::Frames { track, first, .. }) => {
-                self.fetch(InFlight::Frames(track, first));
+            NodeOutput::Fetch(Fetch::Frames { asset, first, .. }) => {
+                self.fetch(InFlight::Frames(asset.id(), first));
             }
             NodeOutput::Event(_) | NodeOutput::Rtcp(_) | NodeOutput::Repair(_) => {}
             NodeOutput::Propose { .. } => unreachable!("one sender"),

@@ -9,6 +9,7 @@ use lanradio_core::playout::player::{self, Decision};
 use lanradio_core::station::node::{Config, Frames, Node};
 use lanradio_core::station::plan::OnAir;
 use lanradio_core::station::random::Random;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::frames::{self, Recipe, Replica};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -111,8 +112,8 @@ impl Frames for Shelf {
 }
 
 impl Replica for Shelf {
-    fn store(&mut self, track: TrackId, k: u64, packet: &[u8]) {
-        self.insert(track, k, packet);
+    fn store(&mut self, asset: Asset, k: u64, packet: &[u8]) {
+        self.insert(asset.id(), k, packet);
     }
 }
 

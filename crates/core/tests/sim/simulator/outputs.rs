@@ -76,12 +76,12 @@ impl World {
             }
             NodeOutput::Fetch(Fetch::Frames {
                 from,
-                track,
+                asset,
                 first,
                 bytes,
             }) => {
                 let errand = self.errand(number, from);
-                self.request_piece(errand, track, first, bytes);
+                self.request_piece(errand, asset.id(), first, bytes);
             }
             NodeOutput::Propose { to, bytes } => {
                 let errand = self.errand(number, to);

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::station::queue::MAX_PLAYED;
-use lanradio_wire::artwork::{ARTWORK, ArtworkRef};
+use lanradio_wire::artwork::ArtworkRef;
+use lanradio_wire::asset::Asset;
 use lanradio_wire::election::Succession;
 
 /// The last heartbeat of `leader`, changed to announce an HTTP port.
@@ -261,22 +262,22 @@ fn artwork_is_copied_once_its_song_could_begin_and_skipped_if_nobody_has_it() {
             .iter()
             .rev()
             .find_map(|(_, output)| match output {
-                NodeOutput::Fetch(Fetch::Frames { track, first, .. }) => Some((*track, *first)),
+                NodeOutput::Fetch(Fetch::Frames { asset, first, .. }) => Some((*asset, *first)),
                 _ => None,
             });
         asked.unwrap()
     };
-    assert_eq!(asked(&mut leader, false), (track(5), 0));
+    assert_eq!(asked(&mut leader, false), (Asset::Audio(track(5)), 0));
     leader.stock(5, 249);
-    assert_eq!(asked(&mut leader, true), (track(5), 249));
+    assert_eq!(asked(&mut leader, true), (Asset::Audio(track(5)), 249));
     leader.stock(5, 500);
     for _ in 0..3 {
-        assert_eq!(asked(&mut leader, true), (artwork.id, ARTWORK));
+        assert_eq!(asked(&mut leader, true), (Asset::Artwork(artwork.id), 0));
         leader.node.handle_frames(false, None, leader.now);
     }
-    assert_eq!(asked(&mut leader, false), (track(5), 500));
+    assert_eq!(asked(&mut leader, false), (Asset::Audio(track(5)), 500));
     leader.stock(5, 700);
-    assert_eq!(asked(&mut leader, true), (track(5), 700));
+    assert_eq!(asked(&mut leader, true), (Asset::Audio(track(5)), 700));
 }
 
 #[test]
