@@ -12,7 +12,7 @@ use lanradio_wire::keys::Key;
 use lanradio_wire::subscription::{Cookie, Subscribe};
 
 use crate::scale::sample_size;
-use crate::simulator::counters::{Counter, Traffic};
+use crate::simulator::counters::Counter;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Host;
 use crate::simulator::multicast::Multicast::{self, Bursty, Good, Lossy, Missing, ReceiveOnly};

@@ -9,7 +9,7 @@ use lanradio_core::station::replication::PlanRequest;
 pub(crate) use lanradio_wire::Channel;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::keys::Key;
-use lanradio_wire::{FrameIndex, NodeId, StationId};
+use lanradio_wire::{FrameIndex, StationId};
 
 use crate::simulator::adversary::Adversary;
 use crate::simulator::checks::{Checks, Violation};
