@@ -19,7 +19,7 @@ printf '%s =\n' resident listen library fallback loop shuffle replace mpd http e
 exec < <(exec shairport-sync --configfile "$CREDENTIALS_DIRECTORY/shairport-sync.conf" --output stdout)
 systemd-notify --ready
 
-# lanradio starts with the first sound. At boot it could otherwise found an empty station, on which a resident of 0.1.2 does not resume.
+# lanradio starts with the first sound. At boot it could otherwise found an empty station.
 frame_bytes=8 # one frame of 32-bit stereo, or two of 16-bit stereo
 if [ "$(head --bytes "$frame_bytes" | wc --bytes)" != "$frame_bytes" ]; then
     echo "shairport-sync has ended; if that repeats, check its messages above and /etc/shairport-sync.conf" >&2

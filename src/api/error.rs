@@ -161,7 +161,7 @@ impl RequestError {
         RequestError::new(ErrorCode::NothingOnAir, sanitize(&why))
     }
 
-    /// The refusal of a request that this node has passed on. Older releases send no `code`.
+    /// The refusal of a request that this node has passed on. A refusal that is not JSON has no `code`.
     pub fn forwarded(status: u16, code: Option<ErrorCode>, why: String) -> RequestError {
         // The client has not sent the request that the other node saw, so statuses about its form or its password would mislead.
         let general = match status {

@@ -1,6 +1,6 @@
 // What a page passes on when it moves to another address. It travels after the `#`, which browsers send to no server.
 //
-// Released pages read and write the start of this format: `#instead,UNSENT,here=MS,key=PASSWORD`. The QR code has only `#key=PASSWORD`.
+// The format begins with `#instead,UNSENT,here=MS,key=PASSWORD`. The QR code has only `#key=PASSWORD`.
 
 import { t } from './language.js';
 import { password, setPassword } from './signing.js';

@@ -1,7 +1,7 @@
 //! The songs and albums of each artist, or of each genre.
 //!
 //! A song belongs to every value of its tags, so a duet is under both artists. The whole tag can be looked up too, because that is what a
-//! song shows and what older nodes ask for, but it is not listed.
+//! song shows, but it is not listed.
 
 use crate::albums::Albums;
 use crate::groups::Groups;

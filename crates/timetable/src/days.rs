@@ -178,7 +178,7 @@ impl Days {
         }
     }
 
-    /// A sort key by which the first of the special days that cover a date decides its type. It is the same in every release.
+    /// A sort key by which the first of the special days that cover a date decides its type.
     pub(crate) fn precedence(self) -> ((bool, i64), Reverse<Days>) {
         (self.breadth(), Reverse(self))
     }

@@ -1,6 +1,6 @@
 //! What a site remembers of its calendar imports: where each special day comes from, and what each title stands for.
 //!
-//! An origin is part of its day's field, so the two are never separated by a merge or a backup. Release 0.1.2 skips it.
+//! An origin is part of its day's field, so the two are never separated by a merge or a backup.
 
 use std::fmt;
 use std::str::FromStr;

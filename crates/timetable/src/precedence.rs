@@ -1,7 +1,7 @@
 //! The combination of new special days with those that a site has, so that no imported day rings in a holiday.
 //!
-//! Every release lets the shorter of two ranges decide, so a week of a rotation would beat the holiday around it. That order cannot change
-//! while older rooms share the site. The imported range is therefore cut before it is stored, whichever of the two came first.
+//! The shorter of two ranges decides, so a week of a rotation would beat the holiday around it. Stored timetables rely on that order. The
+//! imported range is therefore cut before it is stored, whichever of the two came first.
 
 use std::collections::{BTreeMap, BTreeSet};
 

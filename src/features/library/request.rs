@@ -293,46 +293,6 @@ impl Enqueue {
         Ok(songs)
     }
 
-    /// Makes an interlude a request that a node before 0.1.4 understands. It repeats, because otherwise silence would follow it.
-    pub(crate) fn drop_interlude(&mut self) {
-        self.repeat |= self.interlude && self.when == When::Replace;
-        self.interlude = false;
-    }
-
-    /// The closest request that older releases understand; `None` if they understand this one. It does not keep wishes.
-    ///
-    /// # Errors
-    /// If its songs have to be listed, and there are none.
-    pub(crate) fn for_older_node(
-        &self,
-        catalog: &Catalog,
-        saved: &Saved,
-    ) -> Result<Option<Enqueue>, RequestError> {
-        let mut older = Enqueue {
-            start_at: None,
-            keep_wishes: false,
-            ..self.clone()
-        };
-        if !matches!(self.choice, Choice::Radio(_) | Choice::Address(_)) {
-            let chosen = self.songs(catalog, saved)?;
-            let file = |id: &SongId| catalog.song(*id).map_or(*id, |song| song.available_file());
-            let files = Vec::from_iter(chosen.iter().map(file));
-            let has_copies = |id: &SongId| {
-                catalog
-                    .song(*id)
-                    .is_some_and(|song| song.files().count() > 1)
-            };
-            let needs_songs = self.start_at.is_some()
-                || !self.choice.is_same_for_older_node(saved)
-                || files != chosen
-                || chosen.iter().any(has_copies);
-            if needs_songs {
-                older.choice = Choice::Songs(files);
-            }
-        }
-        Ok((older != *self).then_some(older))
-    }
-
     /// The JSON body with which this request is forwarded to a node of the station.
     pub(crate) fn to_json(&self) -> Value {
         let mut body = EnqueueBody {

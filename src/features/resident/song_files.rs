@@ -18,7 +18,7 @@ const FORMAT: Format = Format {
 };
 /// The largest file: more than four hours at 128 kbit/s. A job holds a song in memory up to three times.
 pub(super) const MAX_SONG_BYTES: u64 = 256 << 20;
-/// A name's last number is its extras plus this multiple of its levelling. Earlier releases thus accept the name.
+/// A name's last number is its extras plus this multiple of its levelling. The names of earlier formats thus stay valid.
 const LEVELLING_FACTOR: u8 = 16;
 
 /// Identifies a song regardless of its encoding: by its source file if that is known, and otherwise by its entry.

@@ -39,7 +39,7 @@ impl Request for GetStatus {
     const PERMISSION: Permission = Permission::Read;
 }
 
-/// The scheduled and waiting songs, in the format of release 0.1.0.
+/// The scheduled and waiting songs, for `GET /programme`.
 #[derive(Debug)]
 pub struct GetProgramme;
 

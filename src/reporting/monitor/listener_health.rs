@@ -279,7 +279,7 @@ mod tests {
                 (here.severity, here.words.as_str()),
                 (Severity::NoSound, "no sound")
             );
-            // The silenced report is still valid on the wire, so every release can read it.
+            // The silenced report is still valid on the wire.
             assert_eq!(report.check(), Ok(()));
         }
     }

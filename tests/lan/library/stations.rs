@@ -41,7 +41,7 @@ fn json_of(lan: &Lan, host: usize, line: &str) -> Value {
     serde_json::from_slice(&lan.run(host, line).stdout).unwrap_or_default()
 }
 
-/// Waits until `node` itself has the library. The `library` command would ask an older node instead.
+/// Waits until `node` itself has the library. The `library` command might ask another node instead.
 fn wait_for_library(lan: &Lan, host: usize, node: &Process) {
     wait_until("the library to spread", || {
         request(lan, host, (node, "library"), None).1["songs"] == 3

@@ -75,9 +75,9 @@ fn lone_listener_plays_its_partial_copy_and_then_reports_the_source_lost() {
     assert!((100..2_500).contains(&heard), "{heard} frames");
 }
 
-/// A plan in the released format holds at most 4,096 songs.
+/// A node holds copies of at most 4,096 tracks.
 #[test]
-fn a_loop_that_is_longer_than_a_released_plan_has_all_its_songs() {
+fn a_loop_that_is_longer_than_the_limit_of_copies_has_all_its_songs() {
     let studio = Studio::new();
     fs::create_dir(studio.path("many")).unwrap();
     for number in 0..4_200 {

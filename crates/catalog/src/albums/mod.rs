@@ -1,7 +1,7 @@
 //! The albums of a catalog, and their ids.
 //!
 //! An id is a hash of an artist and a title, as release 0.1.2 groups the songs. An album that it lists in several parts has the id of the
-//! first, and is also found by those of the others. Ids that scripts have kept, or that older nodes send, therefore stay valid.
+//! first, and is also found by those of the others. Ids that scripts and rules have kept therefore stay valid.
 
 mod grouping;
 

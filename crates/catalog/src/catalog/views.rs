@@ -90,17 +90,6 @@ impl<'a> Song<'a> {
         std::iter::once(own).chain(all.filter(move |id| *id != own))
     }
 
-    /// The first of [`Song::files`] whose folder index is available, or else its own. A node of release 0.1.2 knows no other copies.
-    pub fn available_file(&self) -> SongId {
-        let mut files = self.files();
-        let is_there = |file: &SongId| {
-            let mut folder_indexes = self.catalog.union.folder_indexes.iter();
-            folder_indexes
-                .any(|(folder_index, is_available)| *is_available && folder_index.contains(*file))
-        };
-        files.find(is_there).unwrap_or(self.id())
-    }
-
     /// The file by which albums and artists list the song. It is the same for all files of one song.
     #[must_use]
     pub fn main(&self) -> Song<'a> {

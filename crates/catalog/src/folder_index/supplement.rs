@@ -1,8 +1,6 @@
-//! The part of a folder index that release 0.1.2 does not know.
+//! The part of a folder index that was added after its table's layout was fixed.
 //!
-//! That release refuses any change of the table's layout. But it passes on and stores every locator unchanged, and never interprets those
-//! of other nodes. So the supplement travels as text at the end of the locators. A folder index thus has one form and one digest in all
-//! releases, and is still complete after an older node has held it.
+//! The supplement is text at the end of the locators. A stored folder index thus keeps its form and its digest, whether or not it has one.
 //!
 //! The supplement is a map of numbered sections. To add a fact, add a section: a folder index without it reads as the default, and a node
 //! keeps the sections that it does not know.

@@ -170,8 +170,8 @@ fn any_changed_byte_gives_an_error_or_a_usable_folder_index() {
 type Legacy = (u64, [(String, Vec<u32>); 5], Vec<LegacyRow>);
 type LegacyRow = (u64, i64, [u32; 8], [u16; 2], [bool; 2]);
 
-/// Checks a folder index as that release does, and returns the bytes that it would pass on.
-fn passed_on_by_legacy_node(bytes: &[u8]) -> Vec<u8> {
+/// Checks the layout and the limits of a stored folder index, and returns its table encoded again.
+fn through_legacy_table(bytes: &[u8]) -> Vec<u8> {
     let body = bytes.strip_prefix(b"lanradio volume 1\n").unwrap();
     let (table, rest) = postcard::take_from_bytes::<Legacy>(body).unwrap();
     let (_, texts, rows) = &table;
@@ -187,10 +187,10 @@ fn passed_on_by_legacy_node(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn folder_index_is_complete_after_a_legacy_node_has_passed_it_on() {
+fn supplement_fits_into_the_stored_layout() {
     let playlists = [playlist("a/long.m3u", 1_000), playlist("b.pls", 0)];
     let built = with_playlists((1..5).map(record), &playlists);
-    let bytes = passed_on_by_legacy_node(&built.to_bytes());
+    let bytes = through_legacy_table(&built.to_bytes());
     assert_eq!(crate::ids::hash(&bytes), built.digest());
     let read = FolderIndex::from_bytes(&bytes).unwrap();
     assert!(read.records().eq((1..5).map(record)));
@@ -198,7 +198,7 @@ fn folder_index_is_complete_after_a_legacy_node_has_passed_it_on() {
 }
 
 #[test]
-fn folder_index_of_a_legacy_node_keeps_its_digest_and_has_no_further_facts() {
+fn folder_index_without_a_supplement_keeps_its_digest_and_has_no_further_facts() {
     let one = |text: &str| (text.to_owned(), vec![text.len() as u32]);
     let row = (5, 0, [0; 8], [0, 3], [false; 2]);
     let table: Legacy = (7, ["f", "", "a.mp3", "A", "%FF"].map(one), vec![row]);
@@ -230,7 +230,7 @@ fn largest_song_carries_its_own_facts() {
         ..record(2)
     };
     let built = folder_index([largest]);
-    let read = FolderIndex::from_bytes(&passed_on_by_legacy_node(&built.to_bytes())).unwrap();
+    let read = FolderIndex::from_bytes(&through_legacy_table(&built.to_bytes())).unwrap();
     assert_eq!(read.records().next().unwrap().genres.len(), MAX_VALUES);
     assert_eq!(read, built);
 }

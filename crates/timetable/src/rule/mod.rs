@@ -242,7 +242,7 @@ impl Rule {
             kind: rule.music_kind.map(|kind| kind.as_str().into()),
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
-        // A rule that an older node (0.1.2) accepted may leave no room for the row.
+        // A rule that release 0.1.2 has stored may leave no room for the row.
         if text.len() > MAX_VALUE_BYTES && stored.sound_row.take().is_some() {
             return serde_json::to_string(&stored).unwrap_or_default();
         }

@@ -48,7 +48,7 @@ fn cells(rule: &Rule) -> [String; 13] {
     let every = when.rsplit_once(" every ").map_or("", |(_, every)| every);
     let yes_or_no = |is_yes| if is_yes { "yes" } else { "no" };
     let music = match rule.music_kind {
-        // Every release tries these kinds first, and 0.1.2 would take the kind for a part of the name.
+        // An import tries these kinds first, so the plain name is enough.
         Some(MusicKind::Playlist | MusicKind::Radio | MusicKind::Folder)
             if rule.music().is_some_and(|name| !name.contains(':')) =>
         {

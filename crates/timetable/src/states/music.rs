@@ -169,7 +169,7 @@ impl Station {
         let key = Mark::music_key(&self.name);
         let recorded = Mark::read(surroundings.document, &key);
         self.tracker.handle_mark(recorded, time);
-        // Every node sees to this record, because the mark may come from a node of release 0.1.2.
+        // Every node sees to this record, because a mark that release 0.1.2 has stored lacks it.
         if let Some(mark) = recorded.filter(|mark| self.is_shuffled(*mark))
             && let Some((key, value)) =
                 ShuffledLoop::missing_field(mark, surroundings.document, &self.name)

@@ -1,7 +1,7 @@
 //! The end of temporary moves: a room returns at the next boundary of the music that it left.
 //!
 //! Every node returns every speaker, by amending the field that holds its station. All of them write the same version, so they need no turns,
-//! and a speaker returns even if it is offline or runs 0.1.2. An amendment loses to any later move, also across a partition.
+//! and a speaker returns even if it is offline. An amendment loses to any later move, also across a partition.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! The rows of the special days, and of the choices for the titles in calendars.
 //!
-//! Of several rows with the same days, the latest decides, in every release. Calendars that agree on some days each have a row for them, so
+//! Of several rows with the same days, the latest decides. Calendars that agree on some days each have a row for them, so
 //! that the days stay until the last of those calendars drops them.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,4 @@
-//! Imports of calendars: titles, holidays, later versions, and what older nodes read.
+//! Imports of calendars: titles, holidays, later versions, and days that release 0.1.2 has stored.
 
 use std::collections::BTreeMap;
 

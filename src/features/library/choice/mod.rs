@@ -164,20 +164,6 @@ impl Choice {
             .filter(|songs| !songs.is_empty())
             .ok_or(RequestError::NotInLibrary(wanted))
     }
-
-    /// Whether a node of release 0.1.2 finds the same music. It groups albums and artists differently, searches differently, and knows
-    /// no genres, years or playlist files.
-    pub(crate) fn is_same_for_older_node(&self, saved: &Saved) -> bool {
-        match self {
-            Choice::Songs(_) | Choice::Folder(_) | Choice::Radio(_) | Choice::Address(_) => true,
-            Choice::Playlist(name) => saved.playlist(name).is_some(),
-            Choice::Album(_)
-            | Choice::Artist(_)
-            | Choice::Genre(_)
-            | Choice::Year(_)
-            | Choice::Find(_) => false,
-        }
-    }
 }
 
 /// The song with exactly this title; or else the album, artist, genre or years of exactly this name; or else the best song.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::*;
-use crate::features::library::request::Enqueue;
 use lanradio_catalog::{FolderIndexBuilder, FolderIndexId, PlaylistRecord, Record};
 use lanradio_core::site;
 
@@ -126,20 +125,4 @@ fn saved_playlist_keeps_its_name_and_the_file_is_called_by_its_path() {
         ["Mix", "New", "Gone", "Sim/Mix.m3u"].map(is_editable),
         [true, true, false, false]
     );
-}
-
-#[test]
-fn older_node_is_sent_the_songs_of_what_it_would_not_find() {
-    let (catalog, saved) = (catalog(), saved_mix());
-    let older = |choice| {
-        let older = Enqueue::new(1, choice).for_older_node(&catalog, &saved);
-        older.unwrap().map(|enqueue| enqueue.choice)
-    };
-    let folk = Choice::Songs(vec![SongId(3), SongId(4)]);
-    assert_eq!(older(Choice::Genre("Folk".into())), Some(folk));
-    assert!(matches!(
-        older(Choice::Playlist("Sim/Mix".into())),
-        Some(Choice::Songs(_))
-    ));
-    assert_eq!(older(Choice::Playlist("Mix".into())), None);
 }

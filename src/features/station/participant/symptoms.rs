@@ -171,7 +171,7 @@ impl Participant {
     }
 
     /// Whether this node leads a standby on another computer that needs to connect, although none ever has. A firewall may also keep out
-    /// the beacons in which the standbys report that, and older releases do not report it.
+    /// the beacons in which the standbys report that.
     fn is_unreachable(&self) -> bool {
         let node = self.member.engine.node();
         let roster = node.roster();

@@ -190,15 +190,14 @@ mod tests {
     }
 
     #[test]
-    fn room_speaks_for_itself_only_if_all_its_speakers_run_a_release_with_sites() {
+    fn room_speaks_for_itself_only_if_all_its_speakers_are_online() {
         let report = json!({ "rooms": [
             { "name": "bar", "speakers": [{ "online": true }] },
             { "name": "pair", "speakers": [{ "online": true }, { "online": false }] },
-            { "name": "old", "speakers": [{ "online": true, "outdated": true }] },
         ] });
         let report = serde_json::from_value(report).unwrap();
-        let verdicts = ["bar", "pair", "old", "gone"].map(|name| speaks_for_itself(&report, name));
-        assert_eq!(verdicts, [true, false, false, false]);
+        let verdicts = ["bar", "pair", "gone"].map(|name| speaks_for_itself(&report, name));
+        assert_eq!(verdicts, [true, false, false]);
     }
 
     #[test]

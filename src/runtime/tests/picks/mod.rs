@@ -299,15 +299,9 @@ fn list_begins_at_the_chosen_song_and_a_loop_keeps_the_earlier_ones() {
             repeat,
             ..everything(1)
         };
-        let older = enqueue
-            .for_older_node(&catalog, &Saved::default())
-            .unwrap()
-            .unwrap();
-        assert_eq!(older.for_older_node(&catalog, &Saved::default()), Ok(None));
-        let added = world.enqueue(bar, enqueue).unwrap();
+        world.enqueue(bar, enqueue).unwrap();
         world.run(2.0);
         assert_eq!(world.titles(hall), titles);
-        assert_eq!(world.enqueue(hall, older), Ok(added));
 
         let elsewhere = Enqueue {
             start_at: Some(songs[0]),

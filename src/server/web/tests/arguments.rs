@@ -252,7 +252,7 @@ fn unclear_request_does_not_reach_the_node() {
 }
 
 #[test]
-fn what_legacy_clients_add_changes_nothing() {
+fn ignored_fields_and_parameters_change_nothing() {
     let server = Server::new();
     for [name, body, expected] in rows(OBEYED) {
         let mut body: Value = serde_json::from_str(&with(body, "id", json!("7"))).unwrap();

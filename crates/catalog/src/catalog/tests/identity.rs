@@ -39,12 +39,6 @@ fn folder_on_two_computers_is_listed_once_and_is_available_while_either_is() {
             assert_eq!((song.id(), song.source()), (id, id.location()));
             assert_eq!(catalog.by_location(id.location()).unwrap().id(), id);
             assert_eq!(song.is_available(), states.contains(&true));
-            let holder = if counter.contains(song.available_file()) {
-                0
-            } else {
-                1
-            };
-            assert_eq!(states[holder], song.is_available());
             assert_eq!(Vec::from_iter(song.files()), [id, SongId(id.0 ^ 1 ^ 2)]);
         }
         listed.insert(Vec::from_iter(catalog.songs().map(|song| song.id())));
