@@ -16,8 +16,9 @@ pub(crate) enum Flaw {
     RestoredAlarmIsLive,
     /// Edits carry no time, so the busier side wins.
     EditsHaveNoTime,
-    /// Two leaders of one station ignore each other's claims, and with them the number of rooms.
-    ClaimsAreIgnored,
+    /// Two leaders do not compare their sides, and so ignore the number of rooms.
+    #[cfg(debug_assertions)]
+    SidesAreIgnored,
     /// After a power cut, a resident does not read its stored queue.
     QueueIsForgotten,
     /// Hardware clocks do not vote.

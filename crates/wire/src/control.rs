@@ -446,6 +446,8 @@ impl Message {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::election::Contender;
+    use crate::side::{self, Lineage, Side, Version};
     const LARGEST: u64 = FrameIndex::LIMIT / 2 - 1;
     use crate::election::Offer;
     use proptest::prelude::*;
@@ -539,6 +541,26 @@ mod tests {
                 over: Some(term),
                 http_port: u16::MAX,
                 held_to: Some(TrackId([0xff; 16])),
+                is_bridged: true,
+                contender: Some(Contender {
+                    name: Some(u64::MAX),
+                    side: Some(Side {
+                        rooms: u16::MAX,
+                        command: Some(side::Command {
+                            number: u64::MAX,
+                            at_ms: u64::MAX,
+                        }),
+                        version: Version {
+                            lineage: Lineage {
+                                generation: u64::MAX,
+                                first_station: StationId(u32::MAX),
+                            },
+                            restarts: u32::MAX,
+                            frame: FrameIndex(LARGEST),
+                            operations: u64::MAX,
+                        },
+                    }),
+                }),
             },
         }));
         let bytes = message.to_bytes();

@@ -8,6 +8,7 @@ use std::time::Duration;
 use minicbor::{Decode, Encode};
 
 use super::ids::{FrameIndex, NodeId, PlanDigest, StationId, Term, TrackId};
+use super::side::Side;
 
 /// A leader counts as silent after 2.5 frames.
 pub const SILENT_AFTER: Duration = Duration::from_millis(50);
@@ -65,23 +66,35 @@ pub struct Succession {
     /// The track up to which the leader holds the whole playlist, as in a hello. It matters once other nodes have added to the list.
     #[n(8)]
     pub held_to: Option<TrackId>,
+    /// The heartbeat comes from a bridge, and the leader is on another network.
+    #[n(9)]
+    pub is_bridged: bool,
+    /// Set while the leader knows of another leader.
+    #[n(10)]
+    pub contender: Option<Contender>,
+}
+
+/// A leader's entry in a contest with another one. It is fixed at first contact, so that both compare the same two entries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+pub struct Contender {
+    /// A hash of the station's name; `None` outside a site. Stations with different ids contend only if they have one name.
+    #[n(0)]
+    pub name: Option<u64>,
+    /// `None` while the leader is too new to know which rooms are on its side.
+    #[n(1)]
+    pub side: Option<Side>,
 }
 
 impl Succession {
-    /// The succession that a bridge passes on. It has no heirs, no API to copy from, and more supporters than a station can have nodes.
+    /// The succession that a bridge passes on. It has no heirs, and no API to copy from.
     #[must_use]
     pub fn bridged(&self) -> Succession {
         Succession {
             first: self.first,
             offer: self.offer,
-            supporters: u16::MAX,
+            is_bridged: true,
             ..Succession::default()
         }
-    }
-
-    /// Whether this comes from a bridge.
-    pub fn is_bridged(&self) -> bool {
-        self.supporters == u16::MAX && self.http_port == 0
     }
 }
 
@@ -97,6 +110,8 @@ impl Default for Succession {
             over: None,
             http_port: 0,
             held_to: None,
+            is_bridged: false,
+            contender: None,
         }
     }
 }

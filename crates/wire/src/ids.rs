@@ -100,7 +100,19 @@ pub struct RtpTimestamp(pub u32);
 
 /// A station's id, which is its SSRC (RFC 3550 section 3). It stays the same for the station's whole life.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    Encode,
+    Decode,
 )]
 #[cbor(transparent)]
 pub struct StationId(pub u32);

@@ -32,7 +32,18 @@ pub struct Command {
 
 /// Identifies a queue from the founding of its station to its end, through any number of power cuts.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    Encode,
+    Decode,
 )]
 pub struct Lineage {
     /// A logical clock: it is higher than that of every earlier queue of the same station name that its author knew.
@@ -44,7 +55,7 @@ pub struct Lineage {
 }
 
 /// Orders the stored states of one station name. The greater one is newer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct Version {
     /// The queue.
     #[n(0)]

@@ -87,9 +87,6 @@ impl ResidentService {
 
     /// Handles another node's offer to resume a station, or its claim to one.
     pub(crate) fn handle_message(&mut self, process: NodeId, message: &Message, now: Instant) {
-        if matches!(message, Message::Claim { .. }) && has_flaw(Flaw::ClaimsAreIgnored) {
-            return;
-        }
         if let Some(resumer) = &mut self.resumer {
             resumer.handle_message(process, message, now);
         }
@@ -107,6 +104,10 @@ impl ResidentService {
             self.handle_leave(engine, site, now);
             let is_resident = self.disk.is_some() && !has_flaw(Flaw::QueueIsForgotten);
             self.resumer = station.map(|name| Resumer::new(name, site.process(), is_resident, now));
+        }
+        #[cfg(debug_assertions)]
+        if has_flaw(Flaw::SidesAreIgnored) {
+            engine.break_on_purpose(lanradio_core::station::node::Flaw::SidesAreIgnored);
         }
         if let Some(report) = engine.poll_stop_report() {
             site.send(Destination::All, Body::Resume(report));
@@ -246,9 +247,6 @@ impl ResidentService {
             match (output, &mut self.disk) {
                 (resume::Output::Send(message), _) => {
                     site.send(Destination::All, Body::Resume(message))
-                }
-                (resume::Output::SendTo(addr, message), _) => {
-                    site.send(Destination::Node(addr), Body::Resume(message))
                 }
                 (resume::Output::Write(key, value), _) => {
                     if let Err(refusal) = site.write(vec![(key, Some(value))]) {

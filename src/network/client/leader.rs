@@ -69,7 +69,7 @@ impl CommandClient<'_> {
             }
             return Err(ClientError::Other(self.no_station()));
         };
-        if beat.succession.is_bridged() {
+        if beat.succession.is_bridged {
             return Err(ClientError::refused(BEHIND_BRIDGE));
         }
         let name = sanitize(&beat.name);

@@ -322,7 +322,7 @@ fn sender_on_the_same_laptop_does_not_end_the_hold() {
 fn side_with_more_rooms_wins_behind_an_access_point() {
     for round in 0..24 {
         let building_pauses = round % 2 == 0;
-        // Rooms without a copy confirm no heartbeats, so only the leaders' claims count them.
+        // Rooms without a copy confirm no heartbeats, so only the leaders' sides count them.
         let standby = round / 2 % 2 == 0;
         let mut world = World::new();
         world.network.dtim = Some(Duration::from_micros(102_400) * (1 + round / 4 % 3));

@@ -22,7 +22,7 @@ impl Engine {
         now: Instant,
     ) -> Option<Bridged> {
         let packet = match (&message, datagram.channel) {
-            (Some(Message::Heartbeat(beat)), _) if beat.succession.is_bridged() => return None,
+            (Some(Message::Heartbeat(beat)), _) if beat.succession.is_bridged => return None,
             (Some(Message::Repair(repair) | Message::Frame(repair)), _) => {
                 MediaPacket::parse(&repair.packet).ok()
             }

@@ -303,7 +303,7 @@ impl Engine {
         match message {
             // The other leader may not hear the group. A subscription makes this node send it heartbeats, too.
             Message::Heartbeat(beat)
-                if leads && beat.station == station && !beat.succession.is_bridged() =>
+                if leads && beat.station == station && !beat.succession.is_bridged =>
             {
                 self.handle_contact(from, station, self.now);
             }

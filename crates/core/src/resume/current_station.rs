@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use super::contest::Contest;
 use super::endings::{self, Running};
 use super::history::{Broadcast, Ending, History};
 use super::usage::Usage;
 use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
+use crate::station::contest::{Background, COUNTS_IN_CONTEST};
 use lanradio_wire::control::EndReason;
 use lanradio_wire::site::resume::{Command, Lineage, Side, Version};
 use lanradio_wire::time::Instant;
@@ -15,8 +15,6 @@ use lanradio_wire::{FRAME, FrameIndex, StationId};
 
 /// For this long, a resumed station is compared by the version from which it was resumed. That gives a switch or router time to boot.
 const ORIGIN_COUNTS_FOR: Duration = Duration::from_secs(300);
-/// A room counts towards its side in a contest only after this time, because it may have just come over from the other side.
-pub(super) const COUNTS_IN_CONTEST: Duration = Duration::from_secs(3);
 /// A room counts against another side's stop only after this time. That side's rooms may join before the document reports
 /// the stop, which can take several beacons.
 const COUNTS_AGAINST_STOP: Duration = Duration::from_secs(15);
@@ -46,7 +44,8 @@ pub(super) struct CurrentStation {
     pub(super) station: StationId,
     /// `None` until a resident has assigned it a lineage.
     pub(super) broadcast: Option<Broadcast>,
-    pub(super) contest: Option<Contest>,
+    /// When to send the next claim, while this leader's heartbeats do not reach another station's leader.
+    pub(super) claims_at: Option<Instant>,
     /// Another side on which this station was stopped, as one of its nodes has just reported.
     pub(super) stopped_on: Option<Side>,
     /// When this node founded or joined it.
@@ -71,7 +70,7 @@ impl CurrentStation {
         CurrentStation {
             station,
             broadcast: None,
-            contest: None,
+            claims_at: None,
             stopped_on: None,
             since: now,
             origin: None,
@@ -197,26 +196,34 @@ impl CurrentStation {
 
     /// This node's side now. Other rooms count once they have taken part for `known_for`.
     pub(super) fn side(&self, node: &Node, known_for: Duration) -> Side {
+        Side {
+            rooms: node.rooms(known_for),
+            command: self.usage.command(),
+            version: self.version(node),
+        }
+    }
+
+    /// The site's part of this node's side in a contest. Until `ORIGIN_COUNTS_FOR` has passed, a resumed station has the stored version.
+    pub(super) fn background(&self, node: &Node, name: u64, now: Instant) -> Background {
+        let origin = self.origin.filter(|_| now < self.since + ORIGIN_COUNTS_FOR);
+        Background {
+            name: Some(name),
+            command: self.usage.command(),
+            version: origin.map_or_else(|| self.version(node), |origin| origin.version),
+        }
+    }
+
+    fn version(&self, node: &Node) -> Version {
         let unnamed = Lineage {
             generation: 0,
             first_station: self.station,
         };
-        Side {
-            rooms: node.rooms(known_for),
-            command: self.usage.command(),
-            version: Version {
-                lineage: self.broadcast.map_or(unnamed, |own| own.lineage),
-                restarts: self.broadcast.map_or(0, |own| own.restarts),
-                frame: node.play_position(),
-                operations: node.plan().queue().stamp().number,
-            },
+        Version {
+            lineage: self.broadcast.map_or(unnamed, |own| own.lineage),
+            restarts: self.broadcast.map_or(0, |own| own.restarts),
+            frame: node.play_position(),
+            operations: node.plan().queue().stamp().number,
         }
-    }
-
-    /// The version from which this node resumed the station, until `ORIGIN_COUNTS_FOR` has passed.
-    pub(super) fn origin(&self, now: Instant) -> Option<Version> {
-        let origin = self.origin.filter(|_| now < self.since + ORIGIN_COUNTS_FOR);
-        origin.map(|origin| origin.version)
     }
 
     /// Whether the station was resumed recently and has not been used since. It is then no more authoritative than the file that it came

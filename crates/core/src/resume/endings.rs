@@ -5,10 +5,10 @@
 
 use std::cmp::Ordering;
 
-use super::contest::compare;
 use super::history::{Broadcast, Ending, History};
 use super::usage::last_command;
 use crate::station::Node;
+use crate::station::contest::compare;
 use lanradio_wire::site::resume::Side;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;

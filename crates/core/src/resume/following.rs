@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use super::contest::Contest;
-use super::current_station::COUNTS_IN_CONTEST;
 use super::history::{Broadcast, Ending};
 use super::jobs::{Job, Purpose};
 use super::journal::Merge;
 use super::recorder::{Recorder, Write};
-use super::{LOAD_TIMEOUT, Output, Resumer, Rival, SiteView, Stop, Stored};
+use super::{LOAD_TIMEOUT, Output, Resumer, SiteView, Stop, Stored};
 use crate::station::Node;
 use lanradio_wire::site::resume::Message;
+
+/// The interval between claims, and the delay of the first. Leaders that hear each other's heartbeats have exchanged their sides by then.
+const CLAIM_EVERY: Duration = Duration::from_millis(250);
 
 impl Resumer {
     pub(super) fn follow(&mut self, node: &mut Node, site: SiteView) {
@@ -96,49 +97,28 @@ impl Resumer {
         is_stale
     }
 
-    /// Claims the station while another leader is heard, and yields if the other claim is better.
+    /// Gives the node the site's part of a contest, and carries the sides between leaders that do not hear each other's heartbeats.
     fn contend(&mut self, node: &mut Node) {
         let now = self.latest;
-        let rival = self.rival(now);
-        let claim = self.claim.filter(|claim| claim.is_current(now));
         let Some(current) = &mut self.current else {
             return;
         };
-        let is_elsewhere = claim.is_some_and(|claim| claim.station != current.station);
-        let has_other = node.other_station().is_some() || is_elsewhere || rival.is_some();
-        if !(node.is_established() && (has_other || node.rival_leader().is_some())) {
-            current.contest = None;
-            return node.yield_to(None);
+        node.set_background(current.background(node, self.name_hash, now));
+        if let Some(claim) = self.claim.take() {
+            node.handle_claim(claim);
         }
-        let origin = current.origin(now);
-        let mut side = current.side(node, COUNTS_IN_CONTEST);
-        side.version = origin.unwrap_or(side.version);
-        let is_resumed = current.broadcast.is_some_and(|own| own.restarts > 0);
-        let contest = current
-            .contest
-            .get_or_insert_with(|| Contest::new(side, now));
-        let side = contest.side;
-        if contest.poll_claim(now) {
-            let claim = Message::Claim {
+        let Some(side) = node.side_to_claim() else {
+            current.claims_at = None;
+            return;
+        };
+        if now >= *current.claims_at.get_or_insert(now + CLAIM_EVERY) {
+            current.claims_at = Some(now + CLAIM_EVERY);
+            self.outputs.push_back(Output::Send(Message::Claim {
                 station: self.name.clone(),
                 id: current.station,
                 leader: node.config().node,
                 side,
-            };
-            // An access point may hold multicast back for longer than the contest lasts.
-            if let Some(rival) = node.rival_leader() {
-                self.outputs.push_back(Output::SendTo(rival, claim.clone()));
-            }
-            self.outputs.push_back(Output::Send(claim));
-        }
-        node.await_claim(claim.is_none());
-        if let Some(claim) = &claim {
-            contest.settle(node, claim);
-        } else if is_resumed && has_other {
-            let is_newer = |rival: Rival| rival.offer > (side.version, self.process);
-            let has_lost = contest.is_overdue(now) && rival.map_or(origin.is_some(), is_newer);
-            node.yield_to(node.other_station().filter(|_| has_lost));
-            self.offer(side.version);
+            }));
         }
     }
 

@@ -45,7 +45,13 @@ pub struct History {
 
 /// The key of a station in the document and on disk. It ignores the case of the name.
 pub fn station_key(name: &str) -> String {
-    blake3::hash(name.to_lowercase().as_bytes()).to_hex()[..16].into()
+    format!("{:016x}", name_hash(name))
+}
+
+/// The first 8 bytes of the BLAKE3 hash of a station's name in lower case, as a big-endian number.
+pub(super) fn name_hash(name: &str) -> u64 {
+    let hash = blake3::hash(name.to_lowercase().as_bytes());
+    u64::from_be_bytes(std::array::from_fn(|n| hash.as_bytes()[n]))
 }
 
 impl History {

@@ -7,10 +7,9 @@
 //! * `history`: the station's row in the document; `stops`: whether staff have stopped its music
 //! * `transitions`: a station begins or ends; `following`: it is on air
 //! * `current_station`: the broadcast that is on air; `usage`: its last command
-//! * `contest`: which of two sides continues; `endings`: whether an end elsewhere applies here
+//! * `endings`: whether an end elsewhere applies here
 //! * `recorder`: when to write; `jobs`: the disk work; [`journal`], [`stored_song`], `sections`: the files
 
-mod contest;
 mod current_station;
 mod endings;
 mod following;
@@ -25,12 +24,11 @@ mod transitions;
 mod usage;
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::doubling_delay::DoublingDelay;
 use crate::station::Node;
-use contest::{Claim, Contest};
+use crate::station::contest::Namesake;
 use current_station::CurrentStation;
 pub use history::{Broadcast, Ending, History, station_key};
 use jobs::Purpose;
@@ -82,8 +80,6 @@ pub struct SiteView {
 pub enum Output {
     /// Send this to all nodes of the site.
     Send(Message),
-    /// Send this to one node of the site.
-    SendTo(SocketAddr, Message),
     /// Write this field of the site's document.
     Write(Key, Value),
     /// Run this job after the earlier ones, and pass the result to [`Resumer::handle_disk`].
@@ -96,6 +92,7 @@ pub enum Output {
 #[derive(Debug)]
 pub struct Resumer {
     name: String,
+    name_hash: u64,
     process: NodeId,
     is_resident: bool,
     stored: Stored,
@@ -116,7 +113,8 @@ pub struct Resumer {
     /// The end with the highest generation that the document has shown, and the site's id at that time.
     latest_end: Option<(Ending, Option<u64>)>,
     rival: Option<Rival>,
-    claim: Option<Claim>,
+    /// Another leader's claim, until the node gets it.
+    claim: Option<Namesake>,
     offers_at: Instant,
     /// The earliest time at which this node, as a leader, makes way for a resume.
     makes_way_at: Instant,
@@ -157,6 +155,7 @@ impl Resumer {
     pub fn new(name: &str, process: NodeId, is_resident: bool, now: Instant) -> Resumer {
         Resumer {
             name: name.into(),
+            name_hash: history::name_hash(name),
             process,
             is_resident,
             stored: if is_resident {
@@ -221,11 +220,10 @@ impl Resumer {
             Message::Claim {
                 id, leader, side, ..
             } => {
-                self.claim = Some(Claim {
+                self.claim = Some(Namesake {
                     station: id,
                     leader,
                     side,
-                    heard_at: now,
                 });
             }
         }
@@ -287,6 +285,8 @@ impl Resumer {
             _ if self.current.is_some() => self.follow(node, site),
             _ => self.try_to_resume(node, site),
         }
+        // A claim that came while no station was on air here is not meant for a later one.
+        self.claim = None;
         if let Some((ending, _)) = self.ending.take_if(|(_, at)| now >= *at) {
             self.record_end(ending, site.history);
         }
@@ -332,11 +332,7 @@ impl Resumer {
         let rival = self
             .rival(self.latest)
             .map(|rival| rival.heard_at + OFFER_LASTS);
-        let contest = self
-            .current
-            .as_ref()
-            .and_then(|current| current.contest.as_ref());
-        let claims = contest.map(Contest::poll_timeout);
+        let claims = self.current.as_ref().and_then(|current| current.claims_at);
         let ending = self.ending.map(|(_, at)| at);
         [
             offers,

@@ -39,6 +39,8 @@ pub enum Flaw {
     LowerTermDeposes,
     /// The higher term wins a contest, whichever side has more followers (trace 4).
     HigherTermWins,
+    /// Two leaders do not describe their sides, so the number of rooms does not count.
+    SidesAreIgnored,
     /// A lease is counted from when the leader receives a confirmation (trace 13).
     LeaseFromReception,
     /// A node votes right after it starts, although its previous process may have voted.

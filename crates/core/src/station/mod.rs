@@ -17,7 +17,7 @@
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: requests for lost frames, and their retransmission
 //! * [`relays`]: which node relays the station to a server; [`outlet`]: the sending side of a bridge
-//! * `election`: candidacy and votes; `reporting`: when health reports are sent; `room`: volume
+//! * `election`: candidacy and votes; `contest`: which of two leaders stays; `reporting`: when health reports are sent; `room`: volume
 //! * `plausibility`: checks on a leader's messages; `rejections`: counters and warnings for rejected ones
 //! * `budget`: a rate limit; `flaws`: deliberate faults for the simulator
 //! * [`node`]: one node: founding, following, covering, claiming, leading, the end
@@ -28,6 +28,7 @@ pub mod arrival_clock;
 pub mod attendance;
 pub mod budget;
 pub mod clock;
+pub(crate) mod contest;
 pub mod delivery;
 pub mod directory;
 mod election;

@@ -140,7 +140,7 @@ impl Outlet {
         now: Instant,
     ) {
         match message {
-            Message::Heartbeat(beat) if !beat.succession.is_bridged() => {
+            Message::Heartbeat(beat) if !beat.succession.is_bridged => {
                 self.silent_until = now + STATION_TIMEOUT
             }
             Message::Heartbeat(_) if from < own => {

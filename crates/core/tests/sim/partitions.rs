@@ -1,6 +1,7 @@
 //! Every sequence of three partitions of three hosts, with a command in each. `src/runtime/tests/partitions.rs` does the same for `stop`.
 
 use lanradio_wire::command::Change;
+use lanradio_wire::room::{MAX_VOLUME, Volume};
 
 use crate::commands::sounds;
 use crate::scale::seeds;
@@ -135,6 +136,48 @@ fn returning_room_does_not_overrule_the_building_behind_an_access_point() {
         for host in &world.hosts {
             let is_paused = host.engine.node().plan().queue().is_paused();
             assert_eq!(is_paused, building_pauses, "{}", world.told());
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn side_with_more_rooms_beats_more_supporters_behind_an_access_point() {
+    for seed in seeds(48, 480) {
+        let mut world = World::new(seed);
+        // Two rooms are on one side, and three standbys without a speaker on the other. The sender's side has the lower term.
+        let parts = if seed / 3 % 2 == 0 {
+            vec![0, 0, 1, 1, 1]
+        } else {
+            vec![1, 1, 1, 0, 0]
+        };
+        set_dtim(&mut world, parts.len(), 1 + seed % 3);
+        world.add_sender(&Feed::of(&[200; 12]));
+        for _ in 1..parts.len() {
+            world.add_listener(true);
+        }
+        let rooms = Vec::from_iter((0..parts.len()).filter(|host| parts[*host] == 0));
+        for room in &rooms {
+            let engine = &mut world.hosts[*room].engine;
+            let volume = Volume {
+                percent: 100,
+                is_muted: false,
+            };
+            engine.set_volume(volume, MAX_VOLUME);
+        }
+        world.run_for(8 * SECOND);
+        world.strike(&Fault::Partition(parts));
+        world.run_for(3 * SECOND);
+        world.ask(rooms[0], Change::Pause).unwrap();
+        let apart_us = 10 * SECOND + world.random(5 * SECOND);
+        world.run_for(apart_us);
+        world.strike(&Fault::Heal);
+        world.run_for(4 * SECOND);
+        let has_won = matches!(world.leaders()[..], [leader] if rooms.contains(&leader));
+        assert!(has_won && world.violations.is_empty(), "{}", world.told());
+        for host in &world.hosts {
+            let queue = host.engine.node().plan().queue();
+            assert!(queue.is_paused(), "{}", world.told());
         }
     }
 }

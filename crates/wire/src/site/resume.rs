@@ -20,13 +20,13 @@ pub enum Message {
         #[n(1)]
         version: Version,
     },
-    /// The sender leads a station, and has heard another leader.
+    /// The sender leads a station, and knows of another whose leader's heartbeats carry no side.
     #[n(1)]
     Claim {
         /// The station's name.
         #[n(0)]
         station: String,
-        /// Its id, which the other leader's station may have too.
+        /// The station's id.
         #[n(1)]
         id: StationId,
         /// The sender's id in that station.

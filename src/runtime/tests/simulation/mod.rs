@@ -127,8 +127,9 @@ fn without_times_an_earlier_edit_wins() {
 
 #[test]
 #[ignore = "slow"]
-fn without_claims_the_smaller_side_displaces_the_building() {
-    catches(Flaw::ClaimsAreIgnored, Rule::Music, Mishap::Separation, 2);
+#[cfg(debug_assertions)]
+fn without_sides_the_smaller_side_displaces_the_building() {
+    catches(Flaw::SidesAreIgnored, Rule::Music, Mishap::Separation, 2);
 }
 
 #[test]

@@ -159,12 +159,13 @@ impl Ending {
         ctx.send_control(None, message);
     }
 
-    /// A heartbeat that announces the end. It claims no supporters, no won contest and no lease.
+    /// A heartbeat that announces the end. It claims no supporters, no contest and no lease.
     fn final_heartbeat(&mut self, ctx: &mut NodeContext, to: Option<SocketAddr>) -> Message {
         let mut beat = self.leader.next_heartbeat(ctx, to);
         beat.state = State::Over(self.reason);
         beat.succession.supporters = 0;
         beat.succession.over = None;
+        beat.succession.contender = None;
         if let Some(offer) = &mut beat.succession.offer {
             offer.lease_until_us = None;
         }

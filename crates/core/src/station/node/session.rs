@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::Config;
 use super::payloads::Mixed;
 use crate::station::clock::Clock;
+use crate::station::contest::Background;
 use crate::station::frame_history::FrameHistory;
 use crate::station::plan::Plan;
 use crate::station::queue::EntryId;
@@ -17,7 +18,7 @@ use crate::station::roster::Roster;
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::ids::Numbering;
 use lanradio_wire::time::Instant;
-use lanradio_wire::{FrameIndex, StationId, Term, TrackId};
+use lanradio_wire::{FrameIndex, Term, TrackId};
 
 /// A node's part in one station, through all of its roles there.
 #[derive(Debug)]
@@ -57,12 +58,13 @@ pub(super) struct Session {
     pub(super) is_resumed: bool,
     /// The other station that this node last heard while it was leading.
     pub(super) other_station: Option<OtherStation>,
+    /// What the site knows of the station.
+    pub(super) background: Background,
 }
 
 /// Another station on a leader's group.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OtherStation {
-    pub(super) station: StationId,
     /// The start of the period in which some other station has been heard without a break.
     pub(super) since: Instant,
     pub(super) heard_at: Instant,
@@ -101,6 +103,7 @@ impl Session {
             removed: Vec::new(),
             is_resumed: false,
             other_station: None,
+            background: Background::default(),
         }
     }
 

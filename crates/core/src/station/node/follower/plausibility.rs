@@ -19,7 +19,7 @@ impl Follower {
         arrived: Instant,
     ) -> bool {
         // Bridges take over from each other, and repairing the gap cannot wait for a second heartbeat.
-        let may_move = self.is_bridged && beat.succession.is_bridged();
+        let may_move = self.is_bridged && beat.succession.is_bridged;
         let has_moved = self.addr != Some(from) && !may_move;
         let arrivals = &self.heartbeat_arrivals;
         let order = self

@@ -245,7 +245,7 @@ impl Follower {
         }
         self.quorum = succession.quorum;
         self.edition = succession.version;
-        self.is_bridged = succession.is_bridged();
+        self.is_bridged = succession.is_bridged;
         self.buffer = Duration::from_millis(u64::from(beat.buffer_ms));
         self.is_idle = beat.state != State::Playing;
         self.check_solo_grid(beat.sent_at_us, arrived);

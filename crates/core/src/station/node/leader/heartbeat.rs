@@ -81,6 +81,8 @@ impl Leader {
                 over,
                 http_port: ctx.config.http_port,
                 held_to: ctx.session.held_to,
+                is_bridged: false,
+                contender: self.contender,
             },
         }
     }

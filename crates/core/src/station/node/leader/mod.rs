@@ -2,9 +2,10 @@
 //!
 //! * `decide`: which frames go on air; `transmit`, `runs`, `heartbeat`, `live`: sending them
 //! * `planning`, `commands`: how it changes the plan
-//! * `receiving`: other nodes' messages; `lease`, `split_brain`: one leader at a time; `handover`: leaving without a gap
+//! * `receiving`: other nodes' messages; `lease`, `split_brain`, `contending`: one leader at a time; `handover`: leaving without a gap
 
 mod commands;
+mod contending;
 mod decide;
 mod handover;
 mod heartbeat;
@@ -21,11 +22,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::station::clock::StationClock;
+use crate::station::contest::Strength;
 use crate::station::pacing::Pacer;
 use crate::station::planner::Planner;
+use contending::KnownNamesake;
 use lanradio_wire::command::{Change, Outcome};
 use lanradio_wire::control::{Heartbeat, State};
-use lanradio_wire::election::Offer;
+use lanradio_wire::election::{Contender, Offer};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, Slot, StationId, Term};
 use lease::Lease;
@@ -63,7 +66,11 @@ pub(super) struct Leader {
     /// Frames from this one on are sent even if they have already been on air.
     resend_from: Option<FrameIndex>,
     /// Set while another leader of this station is heard.
-    pub(super) contact: Option<Contact>,
+    contact: Option<Contact>,
+    /// This leader's entry in a contest, while it knows of another leader.
+    contender: Option<Contender>,
+    /// Another station with the same name.
+    namesake: Option<KnownNamesake>,
     /// Another station to which this one would yield, if it is heard once more.
     pub(super) sighting: Option<Sighting>,
     /// Another station that has won a contest with this one.
@@ -198,6 +205,8 @@ impl Leader {
             leaving: None,
             resend_from: None,
             contact: None,
+            contender: None,
+            namesake: None,
             sighting: None,
             yields_to: None,
             covered_ahead: None,
@@ -241,30 +250,19 @@ pub(super) struct Leaving {
 
 /// Another leader of the same station.
 #[derive(Clone, Debug)]
-pub(super) struct Contact {
+struct Contact {
     since: Instant,
     heard_at: Instant,
     /// The other leader's strength, from its last heartbeat.
-    pub(super) other: Strength,
+    other: Strength,
     /// The other leader has had enough time to count its supporters.
     counted: bool,
     /// This leader has won, so the other's term is over.
     won: bool,
-    /// Whether this leader wins, if a comparison of rooms or users' commands has decided the contest.
-    pub(super) verdict: Option<bool>,
     /// The other leader's address.
-    pub(super) addr: SocketAddr,
+    addr: SocketAddr,
     /// The other leader has been heard since this one last sent it a heartbeat.
     is_owed_heartbeat: bool,
-    /// This leader has made its claim, and the other's has not arrived yet.
-    pub(super) awaits_claim: bool,
-}
-
-/// The strength of a leader in a contest. The fields are compared in this order, and the stronger leader wins.
-#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub(super) struct Strength {
-    supporters: u16,
-    /// The version of its plan.
-    version: u64,
-    pub(super) term: Term,
+    /// The other leader has noticed this one, so its heartbeats carry its side if it knows it.
+    has_answered: bool,
 }

@@ -176,7 +176,8 @@ impl Leader {
         beat: &Heartbeat,
         arrived: Instant,
     ) -> Flow {
-        ctx.record_other_station(beat.station);
+        ctx.record_other_station();
+        self.handle_others_side(ctx, beat);
         let is_unsettled = ctx
             .heard_other()
             .is_some_and(|other| ctx.now >= other.since + SETTLED_WITHIN);

@@ -1,9 +1,8 @@
 //! Resolution of a split brain, in which two nodes lead one station.
 //!
 //! This happens when a partition heals, or when a stalled leader resumes. Both sides send the same frames until the plan changes, so one of
-//! them can step down inaudibly. The followers decide which: each leader counts the heirs that have confirmed its heartbeats since the
-//! contact, and the one with more supporters stays. A lone node that returns has none (trace 4). With a quorum, the higher term wins at
-//! once. After a longer separation, a verdict from `rivals` replaces the count.
+//! them can step down inaudibly. The stronger one in the [contest](crate::station::contest) stays. Its supporters are the heirs that have
+//! confirmed its heartbeats since the contact, and a lone node that returns has none (trace 4). With a quorum, the higher term wins at once.
 //!
 //! A contest must be over before the followers of the lower term change sides, which they do after [`GRACE`]. A Wi-Fi access point can hold
 //! multicast back for longer than that, so each leader also sends its heartbeats to its heirs and its rival by unicast.
@@ -12,7 +11,8 @@ use std::net::SocketAddr;
 use std::ops::ControlFlow::{Break, Continue};
 use std::time::Duration;
 
-use super::{Contact, Leader, Phase, Strength};
+use super::{Contact, Leader, Phase};
+use crate::station::contest::{Recency, Strength};
 use crate::station::flaws::Flaw;
 use crate::station::node::flow::{Flow, Transition};
 use crate::station::node::{Event, HORIZON_FRAMES, NodeContext};
@@ -26,8 +26,8 @@ use lanradio_wire::{FRAME, FrameIndex, Term};
 pub(super) const CONTEST: Duration = Duration::from_millis(60);
 /// Another leader is forgotten after this much silence.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
-/// After a long separation, a leader waits this long for its rival's claim before it steps down.
-const CLAIM_TIMEOUT: Duration = Duration::from_secs(1);
+/// After a long separation, a leader waits this long for its rival's side.
+const SIDE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many frames a leader resends after raising its term: one packet may be in transit, and another is about to be.
 const RESENT_FRAMES: u64 = 2;
 /// A cover that is more than this many frames ahead of the due one shows that the leader's own clock is behind.
@@ -72,18 +72,25 @@ impl Leader {
         if deposed {
             return Break(deposed_by(beat, arrived, "another node leads"));
         }
-        let other = Strength {
-            supporters: beat.succession.supporters,
-            version: beat.succession.version,
+        let succession = &beat.succession;
+        let mut other = Strength {
+            is_bridged: succession.is_bridged,
+            side: succession.contender.and_then(|contender| contender.side),
+            supporters: succession.supporters,
+            recency: Recency::Edition(succession.version),
             term: beat.term,
         };
+        let mut has_answered = succession.contender.is_some() || succession.is_bridged;
         match &mut self.contact {
             Some(contact) => {
                 // After `CONTEST`, its number of supporters includes only confirmations since the contact.
                 contact.counted |= now.since(contact.since) >= CONTEST;
-                if contact.other.term.leader != beat.term.leader {
-                    contact.verdict = None;
+                // An access point may deliver a heartbeat from before the contact after the unicast copy of a later one.
+                if contact.other.term.leader == beat.term.leader {
+                    other.side = other.side.or(contact.other.side);
+                    has_answered |= contact.has_answered;
                 }
+                contact.has_answered = has_answered;
                 contact.heard_at = now;
                 contact.other = other;
                 contact.addr = from;
@@ -97,12 +104,14 @@ impl Leader {
                     other,
                     addr: from,
                     is_owed_heartbeat: true,
-                    awaits_claim: false,
+                    has_answered,
                     counted: false,
                     won: false,
-                    verdict: None,
                 });
                 self.beat_due = self.clock.slot(now);
+                // A side that was fixed against another station may be long out of date.
+                self.contender = None;
+                self.update_contest(ctx);
             }
         }
         self.contest(ctx, beat, arrived)
@@ -111,8 +120,6 @@ impl Leader {
     /// Decides a contest. Only the leader with the lower term acts: it raises its term if it wins, and steps down if it loses.
     fn contest(&mut self, ctx: &mut NodeContext, beat: &Heartbeat, arrived: Instant) -> Flow {
         let now = ctx.now;
-        let supporters = self.supporters(ctx);
-        let version = ctx.session.plan.edition();
         let Some(contact) = &self.contact else {
             return Continue(());
         };
@@ -120,24 +127,28 @@ impl Leader {
         if contact.other.term < mine {
             return Continue(());
         }
+        // A rival that has dropped out of the roster has led for long enough to know its side.
+        let awaits_side = !contact.has_answered
+            && !ctx.session.roster.is_alive(contact.other.term.leader, now)
+            && now < contact.since + SIDE_TIMEOUT;
+        if awaits_side && self.side().is_some() {
+            return Continue(());
+        }
         let counted = contact.counted;
         let strength = Strength {
-            supporters,
-            version,
+            is_bridged: false,
+            side: self.side(),
+            supporters: self.supporters(ctx),
+            recency: Recency::Edition(ctx.session.plan.edition()),
             term: mine,
         };
-        let wins = contact.verdict.unwrap_or(strength > contact.other);
-        // A rival that has dropped out of the roster has led for long enough to make a claim, which may be late.
-        let awaits_claim = contact.awaits_claim
-            && !ctx.session.roster.is_alive(contact.other.term.leader, now)
-            && now < contact.since + CLAIM_TIMEOUT;
-        if counted && wins {
+        if counted && strength.beats(&contact.other) {
             let other = contact.other.term;
             if let Some(contact) = &mut self.contact {
                 contact.won = true;
             }
             self.raise_term(ctx, other);
-        } else if !awaits_claim && (counted || now.since(contact.since) >= GRACE) {
+        } else if counted || now.since(contact.since) >= GRACE {
             let reason = "the other part of the network has more listeners";
             return Break(deposed_by(beat, arrived, reason));
         }

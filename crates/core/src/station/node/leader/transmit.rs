@@ -30,7 +30,7 @@ impl Leader {
         frames: &dyn Frames,
     ) -> Flow {
         self.check_lease(ctx)?;
-        self.expire_contact(ctx.now);
+        self.update_contest(ctx);
         self.propose_to_self(ctx);
         self.with_planner(ctx, frames, |planning| planning.take_proposals());
         self.carry_out_commands(ctx, frames);

@@ -1,7 +1,10 @@
 //! Tests of founding a station, and of two stations on one group.
 
 use super::*;
+use crate::station::contest::{Background, Namesake};
+use lanradio_wire::election::Contender;
 use lanradio_wire::rtcp;
+use lanradio_wire::side::Side;
 
 fn hellos(bench: &Bench) -> Vec<Instant> {
     let hellos = bench
@@ -519,6 +522,74 @@ fn listener_without_a_leader_backs_off_its_hellos() {
     assert_eq!(asked[0], 120, "its leader would have been heard by then");
     assert_eq!(waits[..4], [1_000, 1_120, 2_240, 4_480]);
     assert!(waits[7..].iter().all(|wait| *wait == 60_000), "{waits:?}");
+}
+
+/// A leader that has been on air for 3 s, of a station whose name has the hash 7.
+fn established() -> (Bench, Background) {
+    let mut bench = Bench::with_tracks(config(), &[2_000]);
+    bench.run_until(at_ms(3_000));
+    let background = Background {
+        name: Some(7),
+        ..Background::default()
+    };
+    bench.node.set_background(background);
+    (bench, background)
+}
+
+/// Delivers two heartbeats of another old station, which carry this entry in a contest.
+fn hear_contender(bench: &mut Bench, contender: Option<Contender>) {
+    let mut beat = foreign_beat(NodeId(1), false, State::Playing);
+    beat.succession.contender = contender;
+    for _ in 0..2 {
+        beat.number += 1;
+        bench.hear(&beat);
+        bench.run_until(bench.now + HEARTBEAT);
+    }
+}
+
+#[test]
+fn old_station_yields_without_a_claim_to_one_with_its_name_and_more_rooms() {
+    for (name, yields) in [(Some(7), true), (Some(8), false), (None, false)] {
+        let (mut bench, background) = established();
+        let side = Some(Side {
+            rooms: 1,
+            command: None,
+            version: background.version,
+        });
+        hear_contender(&mut bench, Some(Contender { name, side }));
+        assert_eq!(bench.node.term().is_none(), yields, "{name:?}");
+    }
+}
+
+#[test]
+fn side_is_fixed_at_first_contact_and_claimed_only_if_heartbeats_do_not_carry_it() {
+    let (mut bench, mut background) = established();
+    let own_side = |bench: &Bench| bench.beats().pop()?.1.succession.contender?.side;
+    assert_eq!(own_side(&bench), None);
+    hear_contender(&mut bench, None);
+    let side = own_side(&bench).unwrap();
+    assert_eq!(bench.node.side_to_claim(), Some(side));
+
+    background.version.restarts += 1;
+    bench.node.set_background(background);
+    let tie = Contender {
+        name: Some(7),
+        side: Some(side),
+    };
+    hear_contender(&mut bench, Some(tie));
+    assert_eq!(own_side(&bench), Some(side));
+    assert_eq!(bench.node.side_to_claim(), None);
+
+    bench.node.handle_claim(Namesake {
+        station: StationId(0xffff_0000),
+        leader: NodeId(1),
+        side,
+    });
+    hear_contender(&mut bench, Some(tie));
+    assert_eq!(bench.node.side_to_claim(), Some(side));
+
+    bench.run_until(at_ms(12_000));
+    assert_eq!((own_side(&bench), bench.node.side_to_claim()), (None, None));
 }
 
 #[test]
