@@ -19,7 +19,7 @@ use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Change, Command, Hush, Repeat};
 use lanradio_wire::control::{EndReason, Heartbeat, Hello, Message, State};
 use lanradio_wire::election::{
-    Confirm, Offer, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
+    Confirm, Contender, Offer, Refusal, Round, Stale, TakeoverReadiness, VoteRequest, VoteResponse,
 };
 use lanradio_wire::frames::Replica;
 use lanradio_wire::ids::{FRAME_MICROS, Numbering};
@@ -29,6 +29,7 @@ use lanradio_wire::repair::Nack;
 use lanradio_wire::report::{
     BURST_CLASSES, Bursts, Lately, NodeReport, RepairTimes, Report, Timing, Totals,
 };
+use lanradio_wire::side::{Side, Version};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{Channel, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 
@@ -329,6 +330,20 @@ impl World {
                 beat.succession.over = Some(self.term());
                 beat.term = self.forged_term(bytes)?;
                 beat.succession.supporters = u16::MAX;
+            }
+            9 if what % 20 == 19 => {
+                beat.term = self.forged_term(bytes)?;
+                beat.succession.supporters = bytes.near(1)? as u16;
+                beat.succession.is_bridged = what >= 200;
+                let side = Side {
+                    rooms: bytes.near(1)? as u16,
+                    command: None,
+                    version: Version::default(),
+                };
+                beat.succession.contender = Some(Contender {
+                    name: None,
+                    side: (what >= 64).then_some(side),
+                });
             }
             _ => {
                 beat.station = StationId(u32::from(bytes.byte()?));
@@ -667,7 +682,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
             priority: i16::from(standing) * 100,
             age_s: u32::MAX,
             http_port: 80,
-            by_unicast: false,
+            by_unicast: standing % 32 >= 16,
         },
         held_to: (standing % 16 >= 8).then_some(lanradio_wire::TrackId([standing; 16])),
     })
@@ -703,6 +718,7 @@ fn report(number: u64) -> Report {
             sync_us: low as i32,
             drift_ppb: high as i32,
         }),
+        cuts: low,
     }
     .bounded()
 }

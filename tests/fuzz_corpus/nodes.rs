@@ -39,6 +39,10 @@ pub(crate) fn node_seeds() -> Vec<Vec<u8>> {
     steps.push(vec![6, 1, 2, 255, 0]);
     steps.push(vec![6, 3, 2, 1, 0]);
     steps.push(vec![8, 3, 9, 0, 0, 1, 3, 0]);
+    // A rival with a higher term, more supporters and more rooms, and one beyond a bridge.
+    for what in [79, 219] {
+        steps.push(vec![6, 3, what, 1, 1, 200, 5, 5, 0]);
+    }
     steps.push(vec![9, 255, 7]);
     steps.push(vec![9, 20, 3]);
     steps.extend([
