@@ -15,7 +15,7 @@ pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
     let mut bytes = genuine.to_vec();
     match number % 10 {
         0 => bytes = (0..random() % 1_400).map(|_| random() as u8).collect(),
-        1 => bytes.truncate(random() as usize % 33),
+        1 => bytes.truncate(random() as usize % 37),
         2 => bytes[14..16].copy_from_slice(&(random() as u16 | 0x100).to_be_bytes()),
         3 => bytes[0] = bytes[0] & 0x3f | (random() as u8 & 0x40),
         // An otherwise valid packet with another SSRC.
@@ -24,9 +24,9 @@ pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
         6 => bytes[16] = random() as u8,
         7 => bytes[0] |= 0x2f,
         8 => bytes.clear(),
-        // A control message: the version byte, then anything.
+        // A control message: the header, an array with a message number, then anything.
         _ => {
-            bytes = [1, (random() % 10) as u8]
+            bytes = [b'L', b'R', b'C', 2, 0x82, (random() % 10) as u8]
                 .into_iter()
                 .chain((0..random() % 60).map(|_| random() as u8))
                 .collect()

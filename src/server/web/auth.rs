@@ -180,7 +180,7 @@ impl Authenticator {
             |password| bearer(request).is_some_and(|given| keys.has_password(password, given));
         match signed {
             Some(signed) if signed.by == Signer::Node => Access::Signed(signed),
-            _ if is_for_nodes(path) && !(reads && path == "/programme") => Access::Refused,
+            _ if is_for_nodes(path) => Access::Refused,
             Some(signed) => Access::Signed(signed),
             None if has(Password::Api) || reads && path == "/metrics" && has(Password::Metrics) => {
                 Access::Password
@@ -204,7 +204,7 @@ pub(super) fn is_for_nodes(path: &str) -> bool {
         || path.starts_with("/plan/")
         || path.starts_with("/library/")
         || path.starts_with("/api/v1/schedule/sounds/")
-        || ["/programme", "/queue"].contains(&path)
+        || path == "/queue"
 }
 
 /// The request's target as it was signed, with the signature at its end.
@@ -298,10 +298,16 @@ mod tests {
 
     #[test]
     fn requests_between_nodes_are_recognised_by_their_path() {
-        for path in ["/tracks/00", "/plan/00abcd", "/programme", "/queue"] {
+        for path in ["/tracks/00", "/plan/00abcd", "/queue"] {
             assert!(is_for_nodes(path), "{path}");
         }
-        for path in ["/", "/status", "/tracks/00.opus", "/api/v1/queue"] {
+        for path in [
+            "/",
+            "/status",
+            "/programme",
+            "/tracks/00.opus",
+            "/api/v1/queue",
+        ] {
             assert!(!is_for_nodes(path), "{path}");
         }
     }

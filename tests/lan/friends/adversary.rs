@@ -252,7 +252,7 @@ fn replayed_listings_do_not_keep_a_listener_from_the_live_station() {
 #[test]
 fn the_tag_adds_16_bytes_to_a_packet_and_each_wrong_tag_is_counted() {
     // The RTP header and the header extension, which a station without a passphrase also sends.
-    const OPEN_HEADER: usize = 12 + 20;
+    const OPEN_HEADER: usize = 12 + 24;
     const FORGED: u64 = 2_000;
     let lan = Lan::new(3);
     let (song, payloads) = song(&lan, 4.0);

@@ -244,7 +244,7 @@ fn each_password_grants_access_only_to_its_own_service() {
         ("PUT /api/v1/announce", [401, 401, 400, 401, 401]),
         ("GET /api/v1/sound", [401, 401, 200, 401, 401]),
         ("HEAD /stream.opus", [200; 5]),
-        ("POST /programme", [401; 5]),
+        ("POST /queue", [401; 5]),
     ] {
         let got =
             ["", &page, &api, &mpd, &metrics].map(|password| http(&address, request, password).0);
@@ -280,7 +280,7 @@ fn guests_of_a_locked_station_can_view_and_add_but_not_act_as_nodes() {
             "POST /api/v1/pause",
             "PUT /api/v1/announce",
             "POST /stop",
-            "POST /programme",
+            "POST /queue",
         ];
         assert_eq!(
             requests.map(|request| http(&address, request, "").0),

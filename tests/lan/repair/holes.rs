@@ -28,7 +28,7 @@ impl Ear {
         let mut passed = BTreeSet::new();
         let mut buffer = [0; 2048];
         while let Ok(length) = self.0.recv(&mut buffer) {
-            assert!(length > 32, "{length} bytes on the media port");
+            assert!(length > 36, "{length} bytes on the media port");
             passed.insert(u16::from_be_bytes([buffer[2], buffer[3]]));
         }
         let once = wire.indexes.iter().zip(&wire.frames);

@@ -62,13 +62,14 @@ fn ledger_has_each_datagram_once_by_kind_and_by_sender() {
         bytes: packets * bytes,
     };
     let (by_first, all) = (taps.sent_by(0), taps.sent());
-    let sound = 32 + 60;
+    let sound = 36 + 60;
     assert_eq!(
         (by_first.media, all.media),
         (share(1, sound), share(2, sound))
     );
     let as_repair = repair(3).len();
-    assert!((sound + 3..sound + 6).contains(&as_repair), "{as_repair}");
+    // The protocol's header, the message's array and number, the repair's array, and the length of the packet.
+    assert_eq!(as_repair, sound + 4 + 2 + 1 + 2);
     assert_eq!(by_first.multicast, share(1, as_repair));
     assert_eq!(all.multicast, share(2, as_repair));
     assert_eq!(

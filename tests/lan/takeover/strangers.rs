@@ -34,7 +34,7 @@ fn stranger_changes_nothing_and_member_does() {
     let (member, stranger) = (1, scene.spare(0));
     let api = SocketAddr::new(scene.ip_of(SENDER), API);
     scene.nodes[member].wait_event("tuned_in");
-    for path in ["/stop", "/programme"] {
+    for path in ["/stop", "/queue"] {
         let answer = post(scene.host(stranger), api, path);
         assert!(answer.starts_with("HTTP/1.1 403"), "{path}: {answer}");
     }
@@ -44,11 +44,11 @@ fn stranger_changes_nothing_and_member_does() {
         assert!(node.events_named("off_air").is_empty());
     }
     // A member is admitted, and its request is then rejected as malformed.
-    let answer = post(scene.host(member), api, "/programme");
+    let answer = post(scene.host(member), api, "/queue");
     assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");
     // A host that has asked who is on air may stop the music, but may not add any.
     scene.run(stranger, &["status"]);
-    let answer = post(scene.host(stranger), api, "/programme");
+    let answer = post(scene.host(stranger), api, "/queue");
     assert!(answer.starts_with("HTTP/1.1 403"), "{answer}");
     scene.run(stranger, &["stop"]);
     scene.end();

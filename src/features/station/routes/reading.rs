@@ -187,7 +187,7 @@ async fn plan(
     Ok(content(BLOCKS, client.call(GetPlan(request)).await?))
 }
 
-/// `POST /queue` .
+/// `POST /queue`.
 async fn propose(client: RouteClient, body: Body) -> HttpResult {
     let limits = client.shared.limits;
     let error = match body::read(body, limits.body_bytes, limits.idle).await {

@@ -30,7 +30,6 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("get", "/opus-decoder.js"),
     ("get", "/page/{digest}/{*name}"),
     ("get", "/plan/{digest}"),
-    ("post", "/programme"),
     ("post", "/queue"),
     ("get", "/library/manifest"),
     ("get", "/library/volumes/{id}"),

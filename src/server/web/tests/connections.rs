@@ -6,7 +6,7 @@ use super::*;
 fn endless_body_is_cut_off_and_counted() {
     let server = serve(SHORT, accept);
     let mut stream = TcpStream::connect(server.local_addr()).unwrap();
-    let head = b"POST /programme HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n";
+    let head = b"POST /queue HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n";
     stream.write_all(head).unwrap();
     // Send up to 10 MB. The server refuses the body after 1 kB and closes the connection.
     let chunk = [&b"3e8\r\n"[..], &[7; 1_000], b"\r\n"].concat();

@@ -13,8 +13,8 @@ fn bad_path_method_or_body_size_gets_the_matching_status() {
         ("/tracks/12.opus", None, 404),
         ("/stop", None, 405),
         ("/status", Some(&b""[..]), 405),
-        ("/programme", Some(&[7; 1_001][..]), 413),
-        ("/programme", Some(&[7; 1_000][..]), 200),
+        ("/queue", Some(&[7; 1_001][..]), 413),
+        ("/queue", Some(&[7; 1_000][..]), 200),
     ] {
         assert_eq!(status_of(ask(&server, path, body)), status, "{path}");
     }
@@ -57,19 +57,19 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
         ("POST /status", "", 405, "use GET to read"),
         ("GET /programme", "", 503, "try again"),
         (
-            "POST /programme",
+            "POST /queue",
             "content-length: 9\r\n\r\nhalf",
             408,
             "all of it",
         ),
         (
-            "POST /programme",
+            "POST /queue",
             &format!("content-length: 5000\r\n\r\n{much}"),
             413,
             "1000 bytes",
         ),
         (
-            "POST /programme",
+            "POST /queue",
             "transfer-encoding: chunked\r\n\r\nno number",
             400,
             "content-length",

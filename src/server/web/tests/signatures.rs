@@ -64,7 +64,7 @@ fn unsigned_response_and_tampered_request_body_are_rejected() {
         let job = Job {
             key: 1,
             addr,
-            path: "/programme".into(),
+            path: "/queue".into(),
             body,
             limit_bytes: 99,
             timeout: TEST_TIMEOUT,
@@ -80,7 +80,7 @@ fn unsigned_response_and_tampered_request_body_are_rejected() {
     );
 
     let nonce = http_client::nonce(home, home.addr, TEST_TIMEOUT).unwrap();
-    let (target, _) = sign(&key, home.addr, (nonce, 1), "/programme", Some(b"ours"));
+    let (target, _) = sign(&key, home.addr, (nonce, 1), "/queue", Some(b"ours"));
     assert!(
         ask(&genuine, &target, Some(b"mine"))
             .unwrap_err()
