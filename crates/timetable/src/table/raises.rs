@@ -111,6 +111,11 @@ pub(crate) fn replace(document: &Document, alarm: Option<&Alarm>, seed: u64) -> 
         (raise.key, value)
     };
     let mut changes: Changes = all(document).map(end).collect();
+    // A stored tombstone would end a new raise that gets a lower counter, as it does without a trusted time.
+    let summary = document.field(&summary_key());
+    if summary.is_some_and(|field| field.value.is_none()) {
+        changes.push((summary_key(), Some(Value::Text(OFF.into()))));
+    }
     if let Some(alarm) = alarm {
         // In a full document, the alarm takes the field of a raise that it ends.
         let ended = || changes.first().map(|(key, _)| key.clone());

@@ -8,7 +8,8 @@ use crate::site::Site;
 use lanradio_core::site::FULL_AT;
 use lanradio_timetable::alarm::{Output, Watch, mark_restored};
 use lanradio_timetable::{Alarm, Edit};
-use lanradio_wire::site::{Key, Value};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Field, Key, Stamp, Value};
 use lanradio_wire::time::Instant;
 
 const STEP: Duration = Duration::from_millis(250);
@@ -64,13 +65,16 @@ impl School {
         self.run(5);
     }
 
-    /// Gives a room the summary field that release 0.1.2 has stored.
+    /// Gives a room the summary field that release 0.1.2 has stored, stamped after every other field.
     fn store_summary(&mut self, room: usize, alarm: Option<Alarm>) {
         let value = alarm.map(|alarm| Value::Text(serde_json::to_string(&alarm).unwrap()));
         let site = &mut self.rooms[room].site;
-        let time = site.now.take();
-        site.write(vec![(summary_key(), value)]);
-        site.now = time;
+        let counters = site.document.fields().map(|(_, field)| field.stamp.counter);
+        let stamp = Stamp {
+            counter: counters.max().unwrap_or(0) + 1,
+            author: NodeId(1),
+        };
+        site.put(vec![(summary_key(), Field { stamp, value })]);
         self.run(5);
     }
 
@@ -307,22 +311,47 @@ fn summary_that_0_1_2_has_stored_raises_and_ends_the_alarm() {
 }
 
 #[test]
-fn alarm_is_raised_replaced_and_ended_in_a_full_document() {
+fn stored_tombstone_does_not_end_an_alarm_that_is_raised_without_a_trusted_time() {
     let mut school = School::new();
+    school.raise(0, "drill");
+    school.clear(0);
+    school.store_summary(0, None);
     let site = &mut school.rooms[0].site;
-    let filler = |row: usize| {
-        (
-            Key::new("filler", &row.to_string(), "x"),
-            Some(Value::Number(0)),
-        )
-    };
-    site.write((0..FULL_AT).map(filler).collect());
-    for wanted in [Some(alarm("drill")), Some(alarm("fire")), None] {
-        site.edit(Edit::Alarm(wanted.clone())).unwrap();
-        assert_eq!(
-            site.table().alarm.map(|one| one.sound),
-            wanted.map(|one| one.sound)
+    site.now = None;
+    site.edit(Edit::Alarm(Some(alarm("fire")))).unwrap();
+    assert_eq!(site.table().alarm.unwrap().sound, "fire");
+}
+
+#[test]
+fn full_document_reuses_the_field_of_a_past_alarm_or_the_summary() {
+    for has_only_summary in [false, true] {
+        let mut school = School::new();
+        if has_only_summary {
+            school.store_summary(0, None);
+        } else {
+            school.raise(0, "past");
+            school.clear(0);
+        }
+        let site = &mut school.rooms[0].site;
+        let filler = |row: usize| {
+            (
+                Key::new("filler", &row.to_string(), "x"),
+                Some(Value::Number(0)),
+            )
+        };
+        site.write(
+            (site.document.fields().count()..FULL_AT)
+                .map(filler)
+                .collect(),
         );
+        assert!(site.document.is_full());
+        for wanted in [Some(alarm("drill")), Some(alarm("fire")), None] {
+            site.edit(Edit::Alarm(wanted.clone())).unwrap();
+            assert_eq!(
+                site.table().alarm.map(|one| one.sound),
+                wanted.map(|one| one.sound)
+            );
+        }
     }
 }
 
