@@ -155,7 +155,7 @@ fn foreign_host_or_origin_is_refused_on_every_path() {
         ("kitchen.local:7777", "http://example.org", 403),
         ("kitchen.local:7777", "null", 403),
     ] {
-        for command in ["/api/v1/pause", "/programme", "/stop"] {
+        for command in ["/api/v1/pause", "/queue", "/stop"] {
             let request = format!(
                 "POST {command} HTTP/1.1\r\nhost: {host}\r\norigin: {origin}\r\ncontent-length: 0"
             );

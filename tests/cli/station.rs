@@ -284,9 +284,10 @@ fn invalid_requests_are_refused_and_the_song_continues() {
     let listener = studio.listener("listen --output file:out.wav --once --events -");
     let sender = sender(&studio, "a.wav");
     for (path, body, status) in [
-        ("/programme", Some(&b"garbage"[..]), 400),
-        ("/programme", Some(&[0xff; 100_000][..]), 400),
-        ("/plan/000000", None, 404),
+        ("/queue", Some(&b"garbage"[..]), 400),
+        ("/queue", Some(&[0xff; 100_000][..]), 400),
+        ("/plan/000000", None, 400),
+        ("/plan/000000?queue=0", None, 404),
         ("/tracks/00000000000000000000000000000000", None, 404),
         ("/tracks/00000000000000000000000000000000.opus", None, 404),
     ] {

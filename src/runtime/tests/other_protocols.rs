@@ -66,7 +66,7 @@ fn is_named_and_changes_nothing(protocol: u8, number: Option<u8>, sends: bool, t
         let is_named = matches!(warnings[..], [warning] if warning.starts_with("10.0.0.3 runs"));
         assert!(is_named, "{case}: {warnings:?}");
     }
-    assert_eq!(world.titles(room), ["new"], "{case}");
+    assert_eq!(world.titles(room), ["new*"], "{case}");
     assert_eq!(world[room].songs(), ["new"], "{case}");
     assert!(world[room].heard.iter().all(Option::is_some), "{case}");
 }
@@ -116,6 +116,8 @@ fn paused_room_stays_with_its_station_beside_an_older_sender() {
     world.change(room, Change::Pause);
     world.start_other(1, None, true);
     world.run(3.0);
+    assert!(world[room].songs().iter().all(|song| *song == "new"));
+    world[room].heard.clear();
     world.change(room, Change::Resume);
     world.run(2.0);
     assert_eq!(world[room].songs(), ["new"]);

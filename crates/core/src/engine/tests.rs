@@ -64,6 +64,8 @@ struct Room {
     computers: Vec<Computer>,
     /// Frames that the network drops.
     lost: Vec<FrameIndex>,
+    /// Whether the network carries subscriptions, which would bring lost frames before any repair.
+    has_subscriptions: bool,
     /// Whether any repair has been sent.
     repaired: bool,
     /// The last heartbeat, and when it was sent.
@@ -123,6 +125,7 @@ impl Room {
             now,
             computers,
             lost: Vec::new(),
+            has_subscriptions: false,
             repaired: false,
             beat: None,
         }
@@ -171,6 +174,11 @@ impl Room {
             let computer = &mut self.computers[number];
             match output {
                 EngineOutput::Node(output) => self.handle_node_output(number, output),
+                EngineOutput::Unicast { to, message }
+                    if self.has_subscriptions && to.contains(&addr(1 - number)) =>
+                {
+                    self.send(number, Channel::Unicast, &message.to_bytes())
+                }
                 EngineOutput::Player(Decision::Play { index }) => computer.played.push(index),
                 EngineOutput::Player(Decision::Conceal { .. }) => computer.concealed += 1,
                 EngineOutput::Multicast(multicast_health::Output::Report(event)) => {
@@ -288,6 +296,7 @@ fn lost_frames_are_repaired_from_the_replica_or_by_the_sender() {
 #[test]
 fn node_without_multicast_subscribes_and_plays_on() {
     let mut room = Room::new(false);
+    room.has_subscriptions = true;
     room.run_for(3_000);
     room.computers[1].lacks_multicast = true;
     room.run_for(8_000);
@@ -297,8 +306,7 @@ fn node_without_multicast_subscribes_and_plays_on() {
     assert!(!listener.engine.must_poll());
     let last = listener.played.last().unwrap();
     assert!(last.0 > 450, "{last}");
-    // Until the listener detects the outage it requests every frame, and the sender's repair budget does not cover them all.
-    assert!(listener.concealed < 50, "{}", listener.concealed);
+    assert_eq!(listener.concealed, 0);
 }
 
 #[test]

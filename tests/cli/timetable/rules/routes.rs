@@ -102,7 +102,7 @@ fn invalid_requests_are_refused_with_a_reason() {
     for (path, body, status, reason) in [
         ("schedule?days=8", None, 400, "at most 7"),
         ("schedule?from=soon", None, 400, "from"),
-        ("schedule/paint", Some("{}"), 400, "the commands are"),
+        ("schedule/paint", Some("{}"), 404, "no such path"),
         ("schedule/add", Some("{"), 400, "EOF"),
         ("schedule/add", Some(r#"{"wen": "08:00"}"#), 400, "wen"),
         (
