@@ -48,6 +48,7 @@ fn leader() -> Node {
     );
     let id = EntryId(TRACK.0);
     node.add_song(&NewSong {
+        intent: Default::default(),
         id,
         source: None,
         is_listed: true,

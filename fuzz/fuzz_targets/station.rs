@@ -196,6 +196,7 @@ impl World {
         };
         let id = EntryId(TRACK.0);
         leader.add_song(&NewSong {
+            intent: Default::default(),
             id,
             source: None,
             is_listed: true,

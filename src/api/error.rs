@@ -255,6 +255,8 @@ fn code_of_command(refusal: Refusal) -> ErrorCode {
         Refusal::NotReady => ErrorCode::NotEncodedYet,
         Refusal::Live => ErrorCode::LiveOnAir,
         Refusal::TooManyVoices => ErrorCode::LimitReached,
+        Refusal::NothingToUndo => ErrorCode::NothingToUndo,
+        Refusal::ChangedSince => ErrorCode::Conflict,
     }
 }
 

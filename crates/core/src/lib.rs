@@ -61,7 +61,7 @@
 //! });
 //!
 //! let (id, label) = (EntryId([1; 16]), Label::new("Song", "Band"));
-//! engines[0].add_song(&NewSong { id, label, source: None, is_listed: true, turn: Turn::Once, place: Place::End });
+//! engines[0].add_song(&NewSong { id, label, source: None, is_listed: true, turn: Turn::Once, place: Place::End, intent: Default::default() });
 //! engines[0].begin_encoding(id, 0);
 //!
 //! // The RTP sequence numbers that each computer has sent.

@@ -124,6 +124,18 @@ pub enum Change {
         #[n(2)]
         frames: Option<u64>,
     },
+    /// Pause for want of listeners if this is true, and otherwise end such a pause. A user's pause is not affected.
+    #[n(14)]
+    Idle(#[n(0)] bool),
+    /// Take back the command with this number.
+    #[n(15)]
+    Undo(#[n(0)] u64),
+    /// Take back the latest edit. This is the one that the user's node knows: if somebody has just undone it, nothing more happens.
+    #[n(16)]
+    UndoLatest(#[n(0)] Option<u64>),
+    /// Change nothing. The answer says whether the request with this number has been carried out, and would survive the leader.
+    #[n(17)]
+    Confirm(#[n(0)] u64),
 }
 
 /// The repeat mode.
@@ -143,7 +155,7 @@ pub enum Repeat {
 }
 
 /// The reason why a command was refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Deserialize, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Refusal {
     /// The command needs a current song, and there is none.
@@ -182,4 +194,12 @@ pub enum Refusal {
     #[error("too many announcements are waiting; try again after one has played")]
     #[n(7)]
     TooManyVoices,
+    /// The history has no such edit.
+    #[error("there is nothing to undo")]
+    #[n(8)]
+    NothingToUndo,
+    /// A later edit has made this one obsolete.
+    #[error("the queue has been cleared or replaced since; undo that first")]
+    #[n(9)]
+    ChangedSince,
 }

@@ -13,7 +13,7 @@ use crate::api::error::RequestError;
 use crate::api::request::{Done, Request};
 use lanradio_catalog::{AlbumId, Catalog, SongId, Years};
 use lanradio_core::site::Saved;
-use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::queue::{EntryId, Label};
 
 calls! {
     /// A request to add songs from the library to this node's station, or to take a wish back.
@@ -158,11 +158,13 @@ impl Request for EnqueueAt {
     const SCOPE: Scope = Scope::Site;
 }
 
-/// Puts back the songs that were removed or replaced last.
+/// Puts back songs that were removed or replaced.
 #[derive(Clone, Copy, Debug)]
 pub struct Undo {
     /// Identifies the command across retries.
     pub number: u64,
+    /// The number of the command to take back; `None` for the latest edit.
+    pub edit: Option<u64>,
 }
 
 impl Request for Undo {
@@ -339,6 +341,18 @@ impl From<Choice> for EnqueueBody {
             Choice::Address(address) => body.address = Some(address),
         }
         body
+    }
+}
+
+impl Enqueued {
+    /// The response for these songs, of which the first has this label.
+    pub(crate) fn of(ids: Vec<EntryId>, skipped: usize, first: &Label) -> Enqueued {
+        Enqueued {
+            ids,
+            skipped,
+            title: first.title.to_string(),
+            artist: first.artist.to_string(),
+        }
     }
 }
 

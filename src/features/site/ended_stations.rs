@@ -89,8 +89,9 @@ impl MainStation<'_> {
 
     /// The current song, unless a guest has wished for it.
     fn chosen_song(&self) -> Option<EntryId> {
-        let (on_air, _) = self.leader?.current_song()?;
-        on_air.song().filter(|song| song.wisher().is_none())
+        let leader = self.leader?;
+        let song = leader.song(leader.current_song()?.0.song()?)?;
+        song.intent.wisher.is_none().then_some(song.id)
     }
 }
 

@@ -14,7 +14,6 @@ use crate::api::fields::ms_of;
 use crate::api::json_list::JsonList;
 use crate::features::station::news::Queue;
 use crate::reporting::monitor::status::{Reason, SongSummary, Unavailable};
-use crate::sources::upload::uploads::has_guest_mark;
 use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
 use lanradio_core::station::plan::{self, OnAir};
@@ -53,7 +52,7 @@ pub(super) struct Track {
 /// `GET /api/v1/queue`. It is empty while nothing is on air.
 pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
     let node = view.engine.node();
-    let can_undo = node.history().can_undo();
+    let can_undo = node.history().latest().is_some();
     if node.followed_term().is_none() {
         return Queue {
             can_undo,
@@ -231,8 +230,8 @@ fn songs(node: &Node, artwork: ArtworkIndex, catalog: Arc<Catalog>) -> Songs {
             duration_ms,
             state,
             unavailable: *unavailable,
-            wish: entry.id.wisher().is_some(),
-            guest_upload: has_guest_mark(entry.id),
+            wish: entry.intent.wisher.is_some(),
+            guest_upload: entry.intent.is_guest_upload,
             library_id: entry
                 .source
                 .and_then(|source| Some(catalog.by_location(source.location())?.id())),

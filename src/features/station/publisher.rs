@@ -59,7 +59,7 @@ impl Edition {
             plan: node.plan().digest(),
             queue: node.plan().queue().stamp(),
             has_whole_queue: node.plan().has_whole_queue(),
-            can_undo: node.history().can_undo(),
+            can_undo: node.history().latest().is_some(),
             artwork: view.artwork.clone(),
             announcements: listing::announcements(node).count(),
             seek_target: node.seek_target(),

@@ -261,7 +261,15 @@ fn music_returns_after_an_undone_clear_but_not_after_a_stop() {
         .unwrap();
     world.change(terrace, Change::Clear);
     world.run(0.5);
-    world.ask(terrace, Undo { number: 6 }).unwrap();
+    world
+        .ask(
+            terrace,
+            Undo {
+                number: 6,
+                edit: None,
+            },
+        )
+        .unwrap();
     world.run(15.0);
     assert_eq!(heard(&mut world, hall), "usual");
 

@@ -108,7 +108,7 @@ impl World {
     #[track_caller]
     pub(super) fn undo(&mut self, node: Id) -> Result<Enqueued, RequestError> {
         let number = self.random.bits();
-        let answer = self.submit(node, Undo { number });
+        let answer = self.submit(node, Undo { number, edit: None });
         self.wait_response(answer)
     }
 

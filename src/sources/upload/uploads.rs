@@ -7,14 +7,11 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 use super::spool::Spool;
 use crate::api::fields::as_text;
-use lanradio_core::station::queue::{self, EntryId};
+use lanradio_core::station::queue;
 use lanradio_wire::TrackId;
 
 /// The capacity of the reply channel, which exceeds the number of lines in any response.
 const MAX_LINES: usize = 8;
-/// The second half of the entry id of a guest's upload. As with a wish, the mark is part of the id because every release, every stored queue
-/// and an undo preserve it there.
-const GUEST_MARK: [u8; 8] = *b"upld\0\0\0\0";
 
 /// A song or an announcement on its way to the node. It counts against the server's limit of uploads until it is dropped.
 #[derive(Debug)]
@@ -165,15 +162,4 @@ impl Upload {
             lines,
         )
     }
-}
-
-/// This id, marked as that of a guest's upload.
-pub(crate) fn with_guest_mark(mut id: EntryId) -> EntryId {
-    id.0[8..].copy_from_slice(&GUEST_MARK);
-    id
-}
-
-/// Whether this is the id of a guest's upload.
-pub(crate) fn has_guest_mark(id: EntryId) -> bool {
-    id.0.ends_with(&GUEST_MARK)
 }

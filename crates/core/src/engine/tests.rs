@@ -140,6 +140,7 @@ impl Room {
         let node = &mut sender.engine.node;
         let id = EntryId(SONG.0);
         node.add_song(&NewSong {
+            intent: Default::default(),
             id,
             source: None,
             is_listed: true,

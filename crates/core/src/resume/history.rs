@@ -2,6 +2,7 @@
 //!
 //! Every node holds the document, so any of them can tell a returning resident that its stored queue has ended.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::site::QUEUES;
@@ -13,13 +14,18 @@ const STARTED: &str = "started";
 const ENDED: &str = "ended";
 
 /// The time on air of one station id. Every resume begins another broadcast of the same lineage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
 pub struct Broadcast {
     /// The queue that it plays.
+    #[n(0)]
     pub lineage: Lineage,
     /// How often that queue has been resumed.
+    #[n(1)]
     pub restarts: u32,
     /// The station's id.
+    #[n(2)]
     pub station: StationId,
 }
 

@@ -187,6 +187,8 @@ fn is_edit(op: &Op) -> bool {
             | Op::Retire(_)
             | Op::Lose(..)
             | Op::Owner(..)
+            | Op::Dismiss
+            | Op::Expire(_)
             | Op::Receipt(RequestId::Proposal(..), _)
     )
 }

@@ -4,7 +4,7 @@
 //! lead one side of a partition. A node that joins a station dates the latest command to the time at which it joined.
 
 use crate::station::Node;
-use crate::station::queue::is_idle_number;
+
 use lanradio_wire::site::resume::Command;
 use lanradio_wire::time::Instant;
 
@@ -55,8 +55,6 @@ impl Usage {
 
 /// The number of the last command that a user has given since the station was founded or resumed.
 pub(super) fn last_command(node: &Node) -> Option<u64> {
-    let numbers = node.plan().queue().state().commands.iter();
-    numbers
-        .map(|(number, _)| *number)
-        .rfind(|number| !is_idle_number(*number))
+    let receipts = &node.plan().queue().state().commands;
+    receipts.back().map(|(number, _)| *number)
 }

@@ -5,7 +5,6 @@
 //! * [`timeline`]: which frame of which song is due when
 //! * [`plan`]: the queue and the timeline together, identified by a digest; [`plan_error`]: why a received one is rejected
 //! * [`planner`]: the leader's changes to the plan; [`supplier`]: a node's own songs
-//! * [`undo`]: the songs that users have recently removed
 //! * [`replication`]: copying the plan and the packets
 //! * [`mix`]: voices and fades over the music, and live sound
 //! * [`pacing`]: which frames fall due now
@@ -55,7 +54,6 @@ pub mod roster;
 mod stopped;
 pub mod supplier;
 pub mod timeline;
-pub mod undo;
 
 pub use lanradio_wire::frames::Frames;
 pub use node::{Config, Event, Node, NodeOutput};

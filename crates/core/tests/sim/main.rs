@@ -13,6 +13,7 @@
 //! * `networks`: multicast that is missing, lossy, bursty or one-way
 //! * `links`: links with a rate and a queue
 //! * `commands`: user commands on the queue; `interruptions`: live sound, announcements, the fallback
+//! * `edits`: a crash of each node at each step of a replacement and of its undo
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
 //! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
@@ -29,6 +30,7 @@ mod agreement;
 mod commands;
 mod delays;
 mod directed;
+mod edits;
 #[cfg(debug_assertions)]
 mod flaws;
 mod forged;

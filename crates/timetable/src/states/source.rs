@@ -5,7 +5,7 @@
 use super::records::{Mark, TABLE, text};
 use lanradio_core::resume::station_key;
 use lanradio_core::site::Document;
-use lanradio_core::station::queue::EntryId;
+use lanradio_core::station::queue::Intent;
 use lanradio_wire::site::{Key, Value};
 
 const SOURCE: &str = "source";
@@ -24,8 +24,8 @@ pub enum Source {
 }
 
 impl Source {
-    /// The source of a song in the station's queue.
-    pub fn of_song(song: EntryId, document: &Document, station: &str) -> Source {
+    /// The source of a song that was added to the station's queue with this intent.
+    pub fn of_song(song: Intent, document: &Document, station: &str) -> Source {
         let mut requests = Source::rule_requests(document, station)
             .into_iter()
             .flatten();

@@ -51,7 +51,10 @@ pub(crate) fn find(
 /// # Errors
 /// If no node is running, or the request is refused.
 pub(crate) fn undo(client: &mut CommandClient<'_>) -> Result<(), AppError> {
-    let response = client.ask_site(Undo::endpoint().at_station(client.station()), &Undo {});
+    let response = client.ask_site(
+        Undo::endpoint().at_station(client.station()),
+        &Undo::default(),
+    );
     report(
         client,
         "put back",

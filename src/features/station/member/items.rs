@@ -77,7 +77,7 @@ impl Member {
             if node.supplies(song.restored()) {
                 let item = self.files.remove(&song);
                 self.files.extend(item.map(|item| (song.restored(), item)));
-            } else if !node.history().contains(song) {
+            } else if !node.may_return(song) {
                 self.files.remove(&song);
             }
         }

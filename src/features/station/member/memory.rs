@@ -6,7 +6,7 @@
 use super::{Member, library_song};
 use crate::features::resident::song_files::Levelling;
 use lanradio_core::station::Frames;
-use lanradio_core::station::queue::{Entry, EntryId};
+use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::supplier::EncoderEvent;
 use lanradio_core::station::timeline;
 use lanradio_wire::TrackId;
@@ -81,14 +81,6 @@ impl Member {
         })
     }
 
-    /// Whether this node holds all of a finished song, with its joints.
-    pub(crate) fn holds_all_of(&self, entry: &Entry) -> bool {
-        let is_held = |(asset, length): (Asset, Option<u64>)| {
-            length.is_some_and(|length| asset.held_from(0, &self.frames) >= length)
-        };
-        entry.is_whole() && entry.assets().all(is_held)
-    }
-
     /// The cache size up to which nothing that may be needed again is evicted.
     pub(crate) fn kept_bytes(&self) -> u64 {
         KEPT_BYTES.min(self.frames.budget_bytes() / 10 * 9)
@@ -124,7 +116,7 @@ impl Member {
         self.forget_played();
         self.forget_files();
         if let Some(mut needed) = self.engine.node().needed_encodings() {
-            needed.extend(self.engine.node().history().encodings());
+            needed.extend(self.engine.node().removed_encodings());
             self.frames
                 .drop_tracks(self.encodings.difference(&needed).copied(), 0);
             self.encodings.retain(|encoding| needed.contains(encoding));
@@ -160,13 +152,12 @@ impl Member {
             return;
         }
         let node = self.engine.node();
-        if node.history().encodings().next().is_some()
+        if node.removed_encodings().next().is_some()
             && let Some(needed) = node.needed_encodings()
         {
             // Removed songs are kept only in case of an undo, so they go first.
             let removed = node
-                .history()
-                .encodings()
+                .removed_encodings()
                 .filter(|track| !needed.contains(track));
             for encoding in self.frames.drop_tracks(removed, kept) {
                 self.encodings.remove(&encoding);

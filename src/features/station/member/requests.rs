@@ -12,9 +12,8 @@ use crate::features::station::status::status;
 use crate::features::station::view::NodeView;
 use crate::reporting::monitor::metrics;
 use lanradio_core::engine::RoomCommand;
-use lanradio_core::station::queue;
 use lanradio_wire::asset::Asset;
-use lanradio_wire::command::{Change, Outcome};
+use lanradio_wire::command::Outcome;
 use lanradio_wire::control::EndReason;
 use lanradio_wire::control::State;
 use lanradio_wire::time::Instant;
@@ -133,15 +132,6 @@ impl Member {
                 self.network.station.as_deref(),
             ));
         }
-        // If the station is paused for lack of listeners, use the number that ends that idle pause. Otherwise the next listener would
-        // resume the music.
-        let idle_pause = engine
-            .node()
-            .plan()
-            .queue()
-            .idle_pause()
-            .filter(|_| change == Change::Pause);
-        let number = idle_pause.map_or(number, queue::idle_resume_number);
         let is_accepted = engine.handle_command(number, change, now);
         is_accepted
             .then_some(number)

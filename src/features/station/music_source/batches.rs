@@ -6,12 +6,11 @@
 use std::collections::VecDeque;
 
 use super::streams::Stream;
-use super::undo;
 use crate::features::station::member::Member;
 use crate::sources::encoder::Encoding;
 use lanradio_catalog::{Song, SongId};
 use lanradio_core::station::queue::{
-    EntryId, Label, MAX_PROPOSED, Place, SharedEntry, SourceId, Turn,
+    Cause, EntryId, Intent, Label, MAX_PROPOSED, Place, SourceId, Turn,
 };
 use lanradio_core::station::supplier::NewSong;
 use lanradio_media::opus::EncoderConfig;
@@ -21,6 +20,7 @@ pub(super) struct Addition {
     pub(super) id: EntryId,
     pub(super) place: Place,
     pub(super) turn: Turn,
+    pub(super) intent: Intent,
     pub(super) origin: Origin,
 }
 
@@ -32,8 +32,6 @@ pub(super) enum Origin {
     Listed(SongId),
     /// A user has chosen a stream.
     Address(Box<Stream>),
-    /// It was removed from the queue.
-    Restored(SharedEntry),
 }
 
 /// The lists that are on their way into the queue.
@@ -44,8 +42,6 @@ struct Batch {
     rest: VecDeque<Addition>,
     /// The songs that have been proposed, and have yet to appear in the queue.
     part: Vec<EntryId>,
-    /// The last song of the previous part.
-    previous: Option<EntryId>,
 }
 
 impl Batches {
@@ -53,7 +49,6 @@ impl Batches {
         self.0.push(Batch {
             rest: songs.into_iter().collect(),
             part: Vec::new(),
-            previous: None,
         });
     }
 
@@ -84,32 +79,23 @@ impl Batches {
 impl Batch {
     /// Adds the next part if it is due. Returns false when the batch is finished.
     fn advance(&mut self, member: &mut Member, encoding: Encoding) -> bool {
-        let engine = &mut member.engine;
         if let Some(&last) = self.part.last() {
-            let queue = engine.node().plan().queue();
+            let node = member.engine.node();
+            let queue = node.plan().queue();
             if !queue.knows(last) {
-                return engine.node().supplies(last); // otherwise the station was stopped
+                return node.supplies(last); // otherwise the station was stopped
             }
-            if queue.has_dropped(last) {
+            if queue.cause(last) == Some(Cause::Swept) {
                 return false;
             }
-            if self
-                .previous
-                .is_some_and(|previous| queue.has_dropped(previous))
-            {
-                // The queue was cleared while this part was on its way.
-                for song in &self.part {
-                    engine.withdraw_song(*song);
-                }
-                return false;
-            }
-            self.previous = Some(last);
             self.part.clear();
         }
         for song in self.rest.drain(..MAX_PROPOSED.min(self.rest.len())) {
             let id = song.id;
-            // Another node may have had the same request.
-            if member.engine.node().plan().queue().knows(id) || add(song, member, encoding) {
+            // Another node may have had the same request. Only the leader can tell whether that has replaced the queue.
+            let is_known = member.engine.node().plan().queue().knows(id)
+                && !matches!(song.place, Place::Instead { .. });
+            if is_known || add(song, member, encoding) {
                 self.part.push(id);
             }
         }
@@ -126,8 +112,8 @@ pub(super) fn label_of(song: Song<'_>) -> Label {
     }
 }
 
-/// Encodes the settings that change the sound as a number. The command line's defaults give 0, so their source ids match those of earlier
-/// releases.
+/// Encodes the settings that change the sound as a number. The command line's defaults give 0, so their source ids match those of stored
+/// songs.
 pub(super) fn deviation(Encoding { config, levels, .. }: Encoding) -> u64 {
     let bitrate = config.bitrate_kbps ^ EncoderConfig::default().bitrate_kbps;
     u64::from(bitrate) << 1 | u64::from(!levels)
@@ -139,11 +125,11 @@ fn add(song: Addition, member: &mut Member, encoding: Encoding) -> bool {
         id,
         place,
         turn,
+        intent,
         origin,
     } = song;
     let is_listed = matches!(origin, Origin::Listed(_));
     let (source, label) = match origin {
-        Origin::Restored(entry) => return undo::restore(&entry, turn, place, member),
         Origin::Address(stream) => {
             member.files.insert(id, stream.item);
             (stream.source, stream.label)
@@ -164,6 +150,7 @@ fn add(song: Addition, member: &mut Member, encoding: Encoding) -> bool {
         turn,
         place,
         label,
+        intent,
     });
     true
 }

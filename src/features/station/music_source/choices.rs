@@ -7,7 +7,7 @@ use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::member::Member;
 use crate::sources::radio::Reach;
 use lanradio_core::site::Saved;
-use lanradio_core::station::queue::{EntryId, Place, Shuffled, Turn};
+use lanradio_core::station::queue::{EntryId, Intent, Place, Turn};
 
 /// The playable songs of a request, and the number of songs that are unavailable.
 pub(super) fn origins_of(
@@ -53,31 +53,30 @@ pub(super) fn additions(
     origins: Vec<Origin>,
     mut place: Place,
     turn: Turn,
+    intent: Intent,
 ) -> Vec<Addition> {
     let addition = |(&id, origin)| {
-        let place = std::mem::replace(&mut place, Place::After(id));
+        let place = std::mem::replace(&mut place, Place::Continuing(id));
         Addition {
             id,
             place,
             turn,
+            intent,
             origin,
         }
     };
     ids.iter().zip(origins).map(addition).collect()
 }
 
-/// The marks that describe a request of so many `songs`, whose ids have this `seed`.
-pub(super) fn marks_of(enqueue: &Enqueue, seed: u64, songs: usize) -> Vec<EntryId> {
-    let interlude = enqueue.interlude.then(|| EntryId::interlude_mark(seed));
-    let shuffled = (enqueue.shuffle && songs > 1).then(|| Shuffled::Request { seed, songs }.mark());
-    interlude.into_iter().chain(shuffled).collect()
-}
-
 /// The place of a request's first song.
-pub(super) fn first_place(when: When) -> Place {
+pub(super) fn first_place(when: When, enqueue: &Enqueue) -> Place {
     match when {
         When::End => Place::End,
         When::Before(entry) => Place::Before(entry),
-        When::Now | When::Next | When::Wish | When::Replace => Place::Next,
+        When::Now | When::Next | When::Wish => Place::Next,
+        When::Replace => Place::Instead {
+            command: enqueue.number,
+            keeps_wishes: enqueue.keep_wishes,
+        },
     }
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use super::batches::{Addition, Batches, Origin};
 use crate::features::station::member::Member;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, Place, Presence, SourceId, Turn};
+use lanradio_core::station::queue::{EntryId, Intent, Place, Presence, SourceId, Turn};
 
 /// The maximum number of songs in a fallback. They occupy the queue permanently, and the main list needs room there too.
 pub(crate) const MAX_FALLBACK: usize = 1_000;
@@ -76,15 +76,13 @@ impl Folders {
                 engine.withdraw_song(song);
             }
         }
-        // A loop that users have cleared is over, unless they undo that.
-        if !self.is_fallback && engine.node().history().was_cleared() {
-            return;
-        }
         let library = &member.site_library;
         let revision = Some(member.site_library.revision());
-        if std::mem::replace(&mut self.revision, revision) == revision {
+        // A loop that users have cleared is over, unless they undo that.
+        if self.revision == revision || !self.is_fallback && member.engine.node().is_list_swept() {
             return;
         }
+        self.revision = revision;
         let digests: Vec<_> = self
             .folders
             .iter()
@@ -161,12 +159,15 @@ impl Folders {
             let song = catalog.by_location(location).map(|song| song.id());
             let added = place.zip(song).map(|(place, song)| {
                 let id = EntryId(member.random_id().0);
-                let id = if self.is_shuffled { id.shuffled() } else { id };
                 self.outdated.extend(entry);
                 additions.push(Addition {
                     id,
                     place,
                     turn,
+                    intent: Intent {
+                        is_shuffled: self.is_shuffled,
+                        ..Intent::default()
+                    },
                     origin: Origin::Listed(song),
                 });
                 id

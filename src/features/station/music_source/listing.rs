@@ -14,7 +14,7 @@ use crate::features::station::member::Member;
 use crate::sources::encoder::is_stdin;
 use crate::sources::song_list::{Found, Missing, Song, Songs};
 use crate::sources::workers::Workers;
-use lanradio_core::station::queue::{EntryId, Label, MAX_ENTRIES, Place, SourceId, Turn};
+use lanradio_core::station::queue::{EntryId, Intent, Label, MAX_ENTRIES, Place, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
 use lanradio_wire::time::Instant;
 
@@ -115,6 +115,10 @@ impl Listing {
             turn,
             place,
             label,
+            intent: Intent {
+                is_shuffled: self.is_shuffled,
+                ..Intent::default()
+            },
         });
     }
 }
@@ -193,11 +197,6 @@ impl MusicSource {
                     missing,
                 })) => {
                     self.playable += 1;
-                    let id = if listing.is_shuffled {
-                        id.shuffled()
-                    } else {
-                        id
-                    };
                     // Otherwise the folder of a missing file would add it a second time when it returns.
                     let listed = source.or_else(|| missing.as_ref()?.location);
                     if let (Some(folders), Some(source)) = (&mut listing.folders, listed) {

@@ -5,11 +5,10 @@
 //! * `listing`: queues the command's files
 //! * `uploads`: queues songs that arrive by HTTP
 //! * `folders`: keeps a loop in step with its folders
-//! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to `undo` an edit; `wishes`: the rules for guests
+//! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to undo an edit; `wishes`: the rules for guests
 //! * `opening`: opens a request's address before the queue changes
 //! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
 //! * `preparing`: lets the old song play until the one that is to play now is ready
-//! * `replacing`: replaces the whole queue with the songs of a request; `reverting`: undoes that
 //! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
 //! * `scheduling`: decides which song is encoded next, and how fast
 //! * `encoded`: stores the encoders' packets in the library
@@ -27,13 +26,10 @@ mod pace;
 mod pending;
 mod preparing;
 mod radio;
-mod replacing;
 mod requests;
-mod reverting;
 mod review;
 mod scheduling;
 mod streams;
-mod undo;
 mod uploads;
 pub(crate) mod wishes;
 
@@ -57,7 +53,6 @@ use listing::Listing;
 use missing::MissingFiles;
 use pace::BackgroundPace;
 use pending::Pending;
-pub(crate) use replacing::has_replaced;
 use requests::Requests;
 pub(crate) use requests::Terms;
 use review::Review;
@@ -159,9 +154,7 @@ impl MusicSource {
         self.follow_folders(member);
         self.accept_requests(member, now);
         self.batches.advance(member, self.encoding);
-        let is_hurried = self.requests.has_held() || self.is_leaving;
-        self.pending
-            .advance(member, &mut self.batches, is_hurried, now);
+        self.pending.advance(member, self.is_leaving, now);
         self.uploads.advance(member, now);
         member.drop_truncated();
         member.give_up_unsuitable();

@@ -11,7 +11,7 @@ use crate::sources::encoder::{Encoder, Encoding, name};
 use crate::sources::item::Item;
 use crate::sources::workers::Workers;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, Replacement};
+use lanradio_core::station::queue::{EditKind, EntryId};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
@@ -28,7 +28,7 @@ pub(super) struct Opening {
     began: Instant,
     was_paused: bool,
     /// The latest replacement of the queue when it began.
-    replacement: Option<Replacement>,
+    replacement: Option<u64>,
 }
 
 impl Opening {
@@ -67,7 +67,7 @@ impl Opening {
     /// Whether somebody has since stopped, paused or replaced the music. A slow address must not undo that.
     pub(super) fn is_overtaken(&self, node: &Node) -> bool {
         let queue = node.plan().queue();
-        let is_paused = queue.is_paused() && queue.idle_pause().is_none() && !self.was_paused;
+        let is_paused = queue.is_paused_by_user() && !self.was_paused;
         let replacement = latest_replacement(node);
         // Another node may have had the same request.
         let is_replaced =
@@ -106,7 +106,7 @@ impl Opening {
     }
 }
 
-fn latest_replacement(node: &Node) -> Option<Replacement> {
-    let (replacement, _) = node.history().latest_replacement()?;
-    Some(*replacement)
+fn latest_replacement(node: &Node) -> Option<u64> {
+    let latest = node.history().latest()?;
+    matches!(latest.kind, EditKind::Replace(..)).then_some(latest.command)
 }

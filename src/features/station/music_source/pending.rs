@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use super::batches::Batches;
 use super::preparing::{Preparing, Readiness};
-use super::replacing::Replacing;
-use super::reverting::Reverting;
-use super::wishes::{Wish, current_song};
+use super::wishes::{Wish, current_song, is_on_air};
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
 use crate::features::library::request::Enqueued;
 use crate::features::station::member::{Member, MemberOutput};
-use lanradio_core::station::queue::{EntryId, RequestId, Turn};
-use lanradio_wire::command::Change;
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{EntryId, Queue, RequestId, Turn, Undone};
+use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::time::Instant;
 
 /// How long the songs of a request may take to appear in the queue.
@@ -32,17 +30,6 @@ pub(super) struct Pending {
 pub(super) struct Accepted {
     pub(super) result: Enqueued,
     pub(super) step: Step,
-    /// `None` unless its songs take the place of others.
-    pub(super) swap: Option<Swap>,
-    pub(super) is_undo: bool,
-    /// The marks to set, which say that its songs are an interlude or shuffled.
-    pub(super) marks: Vec<EntryId>,
-}
-
-/// The removal of the songs that make way for those of a request.
-pub(super) enum Swap {
-    Replacing(Replacing),
-    Reverting(Reverting),
 }
 
 /// What remains to be done once the first song appears in the queue.
@@ -57,12 +44,20 @@ pub(super) enum Step {
     AwaitPlay(u64),
     /// There are no new songs. Wait until this one has left the queue.
     AwaitRemoval(EntryId),
+    /// Wait until the request with this number has replaced the queue.
+    AwaitReplacement(u64),
+    /// Wait for the command with this number, which confirms that the replacement would survive the leader, and then for the first song.
+    AwaitConfirmation(u64),
+    /// Wait for the undo with this number. If somebody else has just taken back the same edit, that result counts.
+    AwaitUndo {
+        command: u64,
+        edit: Option<u64>,
+    },
 }
 
 struct Waiting {
     /// `None` once it is answered.
     reply: Option<Reply<Enqueued>>,
-    is_undo: bool,
     result: Enqueued,
     step: Step,
     since: Instant,
@@ -70,10 +65,6 @@ struct Waiting {
     failure: Option<String>,
     /// The song that it has interrupted, and the position in that song unless it is a radio.
     interrupted: Option<(EntryId, Option<u64>)>,
-    /// `None` once it is finished.
-    swap: Option<Swap>,
-    /// Empty once they are set.
-    marks: Vec<EntryId>,
     /// The song that is to play now: the first one that has not turned out to be missing.
     chosen: Option<EntryId>,
     /// `None` if the song is played without waiting until it is ready.
@@ -82,13 +73,7 @@ struct Waiting {
 
 impl Accepted {
     pub(super) fn new(result: Enqueued, step: Step) -> Accepted {
-        Accepted {
-            result,
-            step,
-            swap: None,
-            is_undo: false,
-            marks: Vec::new(),
-        }
+        Accepted { result, step }
     }
 }
 
@@ -114,35 +99,18 @@ impl Pending {
         }
         self.waiting.push(Waiting {
             chosen,
-            // An undo restores a position, so the beginning of its song is of no use.
-            preparing: (!accepted.is_undo).then(Preparing::default),
+            preparing: Some(Preparing::default()),
             reply,
-            is_undo: accepted.is_undo,
             result: accepted.result,
             step: accepted.step,
             since: now,
             failure: None,
             interrupted: None,
-            swap: accepted.swap,
-            marks: accepted.marks,
         });
     }
 
     pub(super) fn len(&self) -> usize {
         self.waiting.len()
-    }
-
-    /// Whether an undo has yet to be answered.
-    pub(super) fn has_undo(&self) -> bool {
-        self.waiting
-            .iter()
-            .any(|waiting| waiting.is_undo && waiting.reply.is_some())
-    }
-
-    /// Whether a request is still replacing the queue.
-    pub(super) fn is_replacing(&self) -> bool {
-        let mut swaps = self.waiting.iter().map(|waiting| &waiting.swap);
-        swaps.any(|swap| matches!(swap, Some(Swap::Replacing(_))))
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -179,19 +147,13 @@ impl Pending {
     }
 
     /// Answers the requests whose songs have appeared in the queue. If the node `is_hurried`, no song is waited for until it is ready.
-    pub(super) fn advance(
-        &mut self,
-        member: &mut Member,
-        batches: &mut Batches,
-        is_hurried: bool,
-        now: Instant,
-    ) {
+    pub(super) fn advance(&mut self, member: &mut Member, is_hurried: bool, now: Instant) {
         self.waiting.retain_mut(|waiting| {
             let waited = now.since(waiting.since);
             if is_hurried || waited >= PREPARE_TIMEOUT {
                 waiting.preparing = None;
             }
-            let progress = waiting.advance(member, batches, now);
+            let progress = waiting.take_step(member, now);
             let continues =
                 !matches!(progress, Ok(Progress::Done) | Err(_)) && waited < QUEUE_TIMEOUT;
             let answer = match progress {
@@ -218,60 +180,12 @@ enum Progress {
     Waiting,
     /// Its songs are in the queue, and the old song plays on until the first of them is ready.
     Preparing,
-    /// Its song has been chosen. Its file or address is being opened, or an undo is still removing other songs.
+    /// Its song has been chosen. Its file or address is being opened.
     Opening,
     Done,
 }
 
 impl Waiting {
-    fn advance(
-        &mut self,
-        member: &mut Member,
-        batches: &mut Batches,
-        now: Instant,
-    ) -> Result<Progress, RequestError> {
-        if let Some(Swap::Replacing(replacing)) = &mut self.swap
-            && !replacing.add(member, batches, now)
-        {
-            return Ok(Progress::Waiting);
-        }
-        // The marks follow the songs, because the `clear` before them would cancel an interlude.
-        let queue = member.engine.node().plan().queue();
-        let has_songs = self
-            .result
-            .ids
-            .first()
-            .is_some_and(|first| queue.knows(*first));
-        if has_songs && !self.marks.is_empty() {
-            member.engine.remove_songs(self.marks.drain(..));
-        }
-        let progress = self.take_step(member, now)?;
-        let (Some(swap), Progress::Opening | Progress::Done) = (&mut self.swap, progress) else {
-            return Ok(progress);
-        };
-        self.interrupted = None;
-        let engine = &mut member.engine;
-        let (is_finished, meanwhile) = match swap {
-            Swap::Replacing(replacing) => (
-                replacing.finish(&self.result.ids, engine, now),
-                Progress::Waiting,
-            ),
-            Swap::Reverting(reverting) => {
-                // The undo may pause the song, which must not be chosen again then.
-                if let Step::Play(_) = self.step {
-                    self.step = Step::Answer;
-                }
-                // The answer does not wait for a long list to be removed, or a forwarding node would try another node too.
-                (reverting.finish(engine, now), Progress::Opening)
-            }
-        };
-        if !is_finished {
-            return Ok(meanwhile);
-        }
-        self.swap = None;
-        Ok(progress)
-    }
-
     fn take_step(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
         if let Some(why) = self.failure.take() {
             self.resume_interrupted(member, now);
@@ -279,6 +193,9 @@ impl Waiting {
         }
         if self.is_preparing(member, now) {
             return Ok(Progress::Preparing);
+        }
+        if let Step::AwaitUndo { command, edit } = self.step {
+            return self.await_undo(command, edit, member.engine.node());
         }
         let engine = &mut member.engine;
         let queue = engine.node().plan().queue();
@@ -289,7 +206,7 @@ impl Waiting {
             });
         };
         if !queue.knows(first) {
-            // The station may have been stopped, or have ended since an undo that is now repeated.
+            // The station may have been stopped.
             return engine
                 .node()
                 .supplies(first)
@@ -303,7 +220,25 @@ impl Waiting {
             .is_to_come(chosen, engine.node().play_position());
         let is_shown = |command| queue.receipt(RequestId::Command(command)).is_some();
         Ok(match self.step {
-            Step::Answer | Step::AwaitRemoval(_) => Progress::Done,
+            Step::Answer | Step::AwaitRemoval(_) | Step::AwaitUndo { .. } => Progress::Done,
+            Step::AwaitReplacement(request) => {
+                if is_shown(request) {
+                    let command = member.command_number();
+                    if member
+                        .engine
+                        .handle_command(command, Change::Confirm(request), now)
+                    {
+                        self.step = Step::AwaitConfirmation(command);
+                    }
+                }
+                Progress::Waiting
+            }
+            Step::AwaitConfirmation(command) => match engine.node().outcome(command) {
+                None if is_on_air(engine.node()) => Progress::Waiting,
+                Some(Err(refusal)) => return Err(refusal.into()),
+                _ if queue.state().outgoing.is_some() => Progress::Preparing,
+                _ => opening(chosen, queue),
+            },
             Step::CheckWish(wish) => {
                 if let Err(error) = wish.check(engine.node()) {
                     engine.withdraw_song(first);
@@ -334,13 +269,45 @@ impl Waiting {
             }
             // The leader's answer can arrive before its queue does.
             Step::AwaitPlay(command) if !is_shown(command) => Progress::Opening,
-            Step::AwaitPlay(_) => match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
-                Some(cued) if cued.id == chosen && cued.packets.is_none() && !cued.is_missing => {
-                    Progress::Opening
-                }
-                _ => Progress::Done,
-            },
+            Step::AwaitPlay(_) => opening(chosen, queue),
         })
+    }
+
+    /// Takes the result of an undo from the queue, once that shows it.
+    fn await_undo(
+        &mut self,
+        command: u64,
+        edit: Option<u64>,
+        node: &Node,
+    ) -> Result<Progress, RequestError> {
+        match node.outcome(command) {
+            None => return Ok(Progress::Waiting),
+            Some(Err(Refusal::NothingToUndo)) => return Err(RequestError::NothingToUndo),
+            Some(outcome) => outcome?,
+        }
+        let queue = node.plan().queue();
+        // The leader's answer can arrive before its queue does. An undo that leads back to silence ends the station.
+        if queue.receipt(RequestId::Command(command)).is_none() && is_on_air(node) {
+            return Ok(Progress::Waiting);
+        }
+        let results = || queue.state().undone.iter();
+        let own = results().find(|undone| undone.command == command);
+        let same = || results().rfind(|undone| Some(undone.edit) == edit);
+        if let Some(undone @ &Undone { skipped, .. }) = own.or_else(same) {
+            let songs = queue.restored_by(undone);
+            match songs.first() {
+                Some(first) => {
+                    self.result = Enqueued::of(
+                        songs.iter().map(|song| song.id).collect(),
+                        skipped,
+                        &first.label,
+                    )
+                }
+                None if skipped > 0 => return Err(RequestError::Unavailable),
+                None => {}
+            }
+        }
+        Ok(Progress::Done)
     }
 
     /// Whether the old song is to play on, because the chosen one is not ready.
@@ -366,9 +333,6 @@ impl Waiting {
         let readiness = preparing.poll(song, member, now);
         if readiness == Readiness::Overtaken {
             self.step = Step::Answer;
-            if let Some(Swap::Replacing(replacing)) = &mut self.swap {
-                replacing.resumes = false;
-            }
         }
         readiness == Readiness::Wait
     }
@@ -384,5 +348,15 @@ impl Waiting {
             let number = member.command_number();
             member.engine.handle_command(number, change, now);
         }
+    }
+}
+
+/// How far a request has come whose song has been chosen.
+fn opening(song: EntryId, queue: &Queue) -> Progress {
+    match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
+        Some(cued) if cued.id == song && cued.packets.is_none() && !cued.is_missing => {
+            Progress::Opening
+        }
+        _ => Progress::Done,
     }
 }

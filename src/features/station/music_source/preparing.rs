@@ -46,7 +46,7 @@ impl Preparing {
     pub(super) fn poll(&mut self, song: EntryId, member: &Member, now: Instant) -> Readiness {
         let node = member.engine.node();
         let queue = node.plan().queue();
-        if queue.is_paused() && self.has_begun && queue.idle_pause().is_none() {
+        if queue.is_paused_by_user() && self.has_begun {
             return Readiness::Overtaken;
         }
         let on_air = node.plan().timeline.span_at(node.play_position());

@@ -4,18 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::MusicSource;
-use super::batches::{Addition, Origin, label_of};
-use super::choices::{additions, first_place, marks_of, origins_of, stream_of};
+use super::batches::{Origin, label_of};
+use super::choices::{additions, first_place, origins_of, stream_of};
 use super::opening::Opening;
-use super::pending::{Accepted, Step, Swap};
-use super::replacing::Replacing;
-use super::reverting::Reverting;
-use super::undo;
-use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air};
+use super::pending::{Accepted, Step};
+use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air, wish_id};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done};
-use crate::features::library::request::{Enqueue, Enqueued, PickCall, When, Withdraw};
+use crate::features::library::request::{Enqueue, Enqueued, PickCall, Undo, When, Withdraw};
 use crate::features::station::member::Member;
 use crate::features::station::request::{AddUpload, StationCall};
 use crate::sources::encoder::Encoder;
@@ -25,9 +22,10 @@ use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{
-    EntryId, Label, MAX_ENTRIES, Place, Replacement, RequestSeeds, SourceId, Turn,
+    EntryId, Intent, Label, MAX_ENTRIES, Place, RequestSeeds, SourceId, Turn,
 };
 use lanradio_core::station::random::Random;
+use lanradio_wire::command::Change;
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
 
@@ -57,8 +55,6 @@ pub(super) struct Requests {
     opened: Option<Opening>,
     /// The requests for which the node is not ready, each with the time of its arrival.
     held: Vec<(Request, Instant)>,
-    /// The number and the result of the latest undo, so that a repetition does not undo another edit.
-    last_undo: Option<(u64, Enqueued)>,
 }
 
 enum Request {
@@ -95,11 +91,6 @@ impl Request {
 impl Requests {
     pub(super) fn is_empty(&self) -> bool {
         self.held.is_empty() && self.opening.is_none() && self.opened.is_none()
-    }
-
-    /// Whether a request is waiting for the node to become ready, or for an earlier replacement.
-    pub(super) fn has_held(&self) -> bool {
-        !self.held.is_empty()
     }
 
     /// The encoder that has already opened this song.
@@ -152,11 +143,8 @@ impl MusicSource {
         for (request, since) in std::mem::take(&mut self.requests.held) {
             let node = member.engine.node();
             let needs_queue = request.needs_queue() && is_on_air(node);
-            // Replacements take turns, because the history holds the queue before only one `clear`.
-            let must_wait = request.replaces() && self.pending.is_replacing();
             // A leader that is announcing a stop would drop the new songs together with the old ones.
-            let is_ready = !must_wait
-                && node.state() != Some(State::Over(EndReason::Stopped))
+            let is_ready = node.state() != Some(State::Over(EndReason::Stopped))
                 && (!needs_queue || node.plan().has_whole_queue());
             if needs_queue && !node.config().standby {
                 member.engine.follow_queue();
@@ -255,7 +243,7 @@ impl MusicSource {
             PickCall::Enqueue(Call { request, reply }) => {
                 (self.enqueue(&request, terms, member, now), reply)
             }
-            PickCall::Undo(Call { request, reply }) => (self.undo(request.number, member), reply),
+            PickCall::Undo(Call { request, reply }) => (undo(request, member, now), reply),
             PickCall::Withdraw(Call { request, reply }) => {
                 (withdraw(request, member), reply.map(|_| Done::PLAIN))
             }
@@ -284,17 +272,16 @@ impl MusicSource {
             Random::new(order).shuffle(&mut origins);
         }
         origins.truncate(enqueue.guest.map_or(MAX_ENTRIES, |_| 1));
-        let marked = |id: EntryId| match when {
-            When::Wish => id.wished_by(enqueue.guest.map_or(0, guest_tag)),
-            _ => id,
-        };
-        let mut ids = Vec::from_iter(EntryId::sequence(seeds.ids).take(origins.len()).map(marked));
+        let wisher = (when == When::Wish).then(|| enqueue.guest.map_or(0, guest_tag));
+        let ids = EntryId::sequence(seeds.ids).take(origins.len());
+        let mut ids = Vec::from_iter(ids.map(|id| wisher.map_or(id, |tag| wish_id(id, tag))));
         let first = *ids.first().ok_or(RequestError::Unavailable)?;
         let (source, label) = describe(&origins[0], member);
         let step = match (enqueue.guest, when) {
             (Some(_), _) => {
                 let wish = Wish {
                     id: first,
+                    wisher,
                     source,
                     limit: terms.wish_limit,
                 };
@@ -304,7 +291,8 @@ impl MusicSource {
                 wish.check(node)?;
                 Step::CheckWish(wish)
             }
-            (None, When::Now | When::Replace) => Step::Play(seeds.command),
+            (None, When::Now) => Step::Play(seeds.command),
+            (None, When::Replace) => Step::AwaitReplacement(enqueue.number),
             (None, _) => Step::Answer,
         };
         if !node.plan().queue().knows(first) {
@@ -320,83 +308,21 @@ impl MusicSource {
         } else {
             Turn::Once
         };
-        let songs = additions(&ids, origins, first_place(when), turn);
-        let mut accepted = Accepted::new(enqueued(ids, skipped, &label), step);
-        accepted.marks = marks_of(enqueue, seeds.ids, songs.len());
-        if when == When::Replace {
-            let replacement = Replacement {
-                seed: seeds.ids,
-                songs: songs.len(),
-                keeps_wishes: enqueue.keep_wishes,
-            };
-            let replacing =
-                Replacing::start(enqueue.number, replacement, songs, &mut member.engine, now);
-            accepted.swap = Some(Swap::Replacing(replacing));
-        } else {
-            self.batches.push(songs);
-        }
-        Ok(accepted)
-    }
-
-    fn undo(&mut self, number: u64, member: &mut Member) -> Result<Accepted, RequestError> {
-        let accepted = match &self.requests.last_undo {
-            Some((last, result)) if *last == number || self.pending.has_undo() => {
-                Accepted::new(result.clone(), Step::Answer)
-            }
-            _ => {
-                let had_interlude = member.engine.node().plan().queue().had_interlude();
-                let mut accepted = self.undo_latest(member)?;
-                accepted
-                    .marks
-                    .extend(had_interlude.then(|| EntryId::interlude_mark(number)));
-                self.requests.last_undo = Some((number, accepted.result.clone()));
-                accepted
-            }
+        let intent = Intent {
+            request: Some(seeds.ids),
+            wisher,
+            is_guest_upload: false,
+            is_shuffled: enqueue.shuffle && ids.len() > 1,
+            is_interlude: enqueue.interlude,
         };
-        Ok(Accepted {
-            is_undo: true,
-            ..accepted
-        })
-    }
-
-    fn undo_latest(&mut self, member: &mut Member) -> Result<Accepted, RequestError> {
-        let node = member.engine.node();
-        let (reverting, mut songs, mut skipped, leaving) = match node.history().latest_replacement()
-        {
-            Some((replacement, former)) => {
-                let (reverting, songs, skipped) = Reverting::new(*replacement, former, member);
-                (
-                    Some(reverting),
-                    songs,
-                    skipped,
-                    replacement.songs_in(node.plan().queue()).len(),
-                )
-            }
-            None => {
-                let (songs, skipped) = removed_songs(member).ok_or(RequestError::NothingToUndo)?;
-                (None, songs, skipped, 0)
-            }
-        };
-        // The songs that leave make room only after the first one has returned.
-        let room = self.room(node, 0)? + leaving;
-        skipped += songs.split_off(room.min(songs.len())).len();
-        // Consume the edit even if none of its songs can be restored, so that it does not block the earlier edits.
-        member.engine.begin_undo();
-        if songs.is_empty() && skipped > 0 {
-            return Err(RequestError::Unavailable);
-        }
-        let first = songs.first().map(|song| describe(&song.origin, member).1);
-        let ids = songs.iter().map(|song| song.id).collect();
-        let mut accepted = Accepted::new(
-            enqueued(ids, skipped, &first.unwrap_or_default()),
-            Step::Answer,
-        );
-        self.batches.push(songs);
-        if let Some(mut reverting) = reverting {
-            accepted.step = Step::Play(reverting.command_number());
-            accepted.swap = Some(Swap::Reverting(reverting));
-        }
-        Ok(accepted)
+        self.batches.push(additions(
+            &ids,
+            origins,
+            first_place(when, enqueue),
+            turn,
+            intent,
+        ));
+        Ok(Accepted::new(Enqueued::of(ids, skipped, &label), step))
     }
 
     /// How many more songs fit in the queue once `cleared` songs have left it. Fails if none do.
@@ -430,20 +356,30 @@ fn withdraw(request: Withdraw, member: &mut Member) -> Result<Accepted, RequestE
     Ok(Accepted::new(Enqueued::default(), Step::AwaitRemoval(wish)))
 }
 
-/// The songs of the latest `clear` or `remove`, and the number of those that cannot return.
-fn removed_songs(member: &Member) -> Option<(Vec<Addition>, usize)> {
+/// Asks the leader for an undo. If nothing is on air, the node founds a station for it.
+fn undo(
+    Undo { number, edit }: Undo,
+    member: &mut Member,
+    now: Instant,
+) -> Result<Accepted, RequestError> {
     let node = member.engine.node();
-    let catalog = member.site_library.catalog();
-    let (songs, skipped) = node.history().latest(node.plan().queue(), |entry| {
-        undo::can_restore(entry, &catalog, member)
-    })?;
-    let songs = songs.into_iter().map(|song| Addition {
-        id: song.entry.id.restored(),
-        place: song.place,
-        turn: song.turn,
-        origin: Origin::Restored(song.entry),
-    });
-    Some((songs.collect(), skipped))
+    let history = node.history();
+    let latest = history.latest().map(|latest| latest.command);
+    let is_known = edit
+        .or(latest)
+        .is_some_and(|edit| history.find(edit).is_some());
+    if !is_known && !is_on_air(node) {
+        return Err(RequestError::NothingToUndo);
+    }
+    let change = edit.map_or(Change::UndoLatest(latest), Change::Undo);
+    if !member.engine.handle_command(number, change, now) {
+        return Err(RequestError::TooManyCommands);
+    }
+    let step = Step::AwaitUndo {
+        command: number,
+        edit: edit.or(latest),
+    };
+    Ok(Accepted::new(Enqueued::default(), step))
 }
 
 /// The source and the label that a song will have in the queue.
@@ -456,15 +392,5 @@ fn describe(origin: &Origin, member: &Member) -> (Option<SourceId>, Label) {
             (source, song.map(label_of).unwrap_or_default())
         }
         Origin::Address(stream) => (Some(stream.source), stream.label.clone()),
-        Origin::Restored(entry) => (entry.source, entry.label.clone()),
-    }
-}
-
-fn enqueued(ids: Vec<EntryId>, skipped: usize, first: &Label) -> Enqueued {
-    Enqueued {
-        ids,
-        skipped,
-        title: first.title.to_string(),
-        artist: first.artist.to_string(),
     }
 }

@@ -218,7 +218,8 @@ impl Review {
         }
         // Packets that a resident lends remain valid, so they are kept too.
         let keeps_packets = radio.is_none()
-            && (member.holds_all_of(entry) || member.engine.node().is_present(entry.supplier()));
+            && (entry.is_held_by(&member.frames)
+                || member.engine.node().is_present(entry.supplier()));
         member.engine.adopt_pick(entry.id, keeps_packets);
         true
     }

@@ -16,11 +16,9 @@ use crate::features::station::member::Member;
 use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
-use crate::sources::upload::uploads::{
-    Accepted, Kind, Progress, Reply, Upload, has_guest_mark, with_guest_mark,
-};
+use crate::sources::upload::uploads::{Accepted, Kind, Progress, Reply, Upload};
 use lanradio_catalog::SongId;
-use lanradio_core::station::queue::{EntryId, Place, SourceId, Turn};
+use lanradio_core::station::queue::{EntryId, Intent, Place, SharedEntry, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
 use lanradio_core::station::{Frames, Node};
 use lanradio_wire::time::Instant;
@@ -179,11 +177,13 @@ impl Uploads {
         let file = Arc::new(file);
         let random = u128::from_be_bytes(song.id.0) as u64;
         let early = place_in_interlude(member.engine.node()).filter(|_| place == Place::End);
-        let id = match kind {
-            Kind::FromGuest => with_guest_mark(song.id),
+        let id = song.id;
+        let is_guest_upload = matches!(kind, Kind::FromGuest);
+        let intent = Intent {
             // As a wish of the staff, it stays in the queue when they go back to the usual music.
-            _ if early.is_some() => song.id.wished_by(0),
-            Kind::Temporary | Kind::Lasting(_) => song.id,
+            wisher: (early.is_some() && !is_guest_upload).then_some(0),
+            is_guest_upload,
+            ..Intent::default()
         };
         let source = match kind {
             Kind::Lasting(hand_over) => {
@@ -211,6 +211,7 @@ impl Uploads {
             turn: Turn::Once,
             place: early.unwrap_or(place),
             label: song.label,
+            intent,
         });
         self.songs.push(Uploaded {
             id,
@@ -255,12 +256,12 @@ impl Uploads {
 fn place_in_interlude(node: &Node) -> Option<Place> {
     let plan = node.plan();
     let queue = plan.queue();
-    queue.interlude().filter(|_| !queue.is_looped())?;
-    let is_earlier = |id: &EntryId| {
-        (id.wisher().is_some() || has_guest_mark(*id)) && plan.is_to_come(*id, node.play_position())
+    queue.state().interlude.filter(|_| !queue.is_looped())?;
+    let is_earlier = |song: &&SharedEntry| {
+        song.intent.is_wished_for() && plan.is_to_come(song.id, node.play_position())
     };
-    let last = queue.entries().map(|entry| entry.id).rfind(is_earlier);
-    Some(last.map_or(Place::Next, Place::After))
+    let last = queue.entries().rfind(is_earlier);
+    Some(last.map_or(Place::Next, |last| Place::After(last.id)))
 }
 
 impl Uploaded {

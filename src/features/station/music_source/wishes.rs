@@ -10,7 +10,7 @@ use crate::features::station::member::{Member, library_song};
 use lanradio_core::resume::Stop;
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{Entry, EntryId, Place, SharedEntry, SourceId, Turn};
+use lanradio_core::station::queue::{Cause, Entry, EntryId, Place, SharedEntry, SourceId, Turn};
 use lanradio_wire::command::Repeat;
 use lanradio_wire::control::State;
 use lanradio_wire::site::Key;
@@ -62,6 +62,7 @@ pub(crate) fn recorded_stop(site: &Site) -> Option<Stop> {
 #[derive(Clone, Copy)]
 pub(super) struct Wish {
     pub(super) id: EntryId,
+    pub(super) wisher: Option<u32>,
     pub(super) source: Option<SourceId>,
     /// How many wishes of one guest can wait.
     pub(super) limit: u16,
@@ -79,9 +80,8 @@ impl Wish {
         }
         let earlier = || open_wishes(node).take_while(|other| other.id != self.id);
         let current = current_song(node);
-        let is_counted = |other: &&SharedEntry| {
-            other.id.wisher() == self.id.wisher() && Some(other.id) != current
-        };
+        let is_counted =
+            |other: &&SharedEntry| other.intent.wisher == self.wisher && Some(other.id) != current;
         if earlier().any(|other| is_same_song(other.source, self.source)) {
             Err(RequestError::AlreadyWished)
         } else if earlier().filter(is_counted).count() >= usize::from(self.limit) {
@@ -97,27 +97,36 @@ impl Wish {
 /// # Errors
 /// If it is not the guest's own wish, or it is not waiting.
 pub(super) fn withdrawn(request: Withdraw, node: &Node) -> Result<EntryId, RequestError> {
-    let wisher = request.song.wisher();
-    if request
-        .guest
-        .is_some_and(|guest| wisher != Some(guest_tag(guest)))
-    {
-        return Err(RequestError::Forbidden(
-            "guests can remove only their own wishes; ask the staff",
-        ));
-    }
-    // A replacement or an undo may have added the wish again since.
+    // An undo may have added the wish again since.
     let queue = node.plan().queue();
     let mut wish = request.song;
     while queue.knows(wish.restored()) {
         wish = wish.restored();
     }
-    let is_waiting = waiting_wishes(node).any(|other| other == wish);
-    if is_waiting || wisher.is_some() && queue.removed().any(|other| other == wish) {
+    let is_of_another = |guest| {
+        queue
+            .get(wish)
+            .is_some_and(|song| song.intent.wisher != Some(guest_tag(guest)))
+    };
+    let is_removed = queue
+        .cause(wish)
+        .is_some_and(|cause| cause != Cause::Played);
+    if request.guest.is_some_and(is_of_another) {
+        Err(RequestError::Forbidden(
+            "guests can remove only their own wishes; ask the staff",
+        ))
+    } else if is_removed || waiting_wishes(node).any(|other| other == wish) {
         Ok(wish)
     } else {
         Err(RequestError::WishNotWaiting)
     }
+}
+
+/// The id for a wish. Its second half is the same for all wishes of one guest, by which the HTTP API lets a page find its own.
+pub(super) fn wish_id(mut id: EntryId, tag: u32) -> EntryId {
+    id.0[8..12].copy_from_slice(b"wish");
+    id.0[12..].copy_from_slice(&tag.to_be_bytes());
+    id
 }
 
 /// The tag that a guest's wishes carry. The tag 0 belongs to the staff.
@@ -126,15 +135,10 @@ pub(super) fn guest_tag(guest: u32) -> u32 {
 }
 
 /// The wishes that have yet to begin, in their order.
-pub(super) fn waiting_wishes(node: &Node) -> impl Iterator<Item = EntryId> {
+fn waiting_wishes(node: &Node) -> impl Iterator<Item = EntryId> {
     let current = current_song(node);
     let wishes = open_wishes(node).map(|wish| wish.id);
     wishes.filter(move |wish| Some(*wish) != current)
-}
-
-/// Whether a wish for this song is playing or waiting.
-pub(super) fn is_wished_for(song: &Entry, node: &Node) -> bool {
-    open_wishes(node).any(|wish| is_same_song(wish.source, song.source))
 }
 
 pub(super) fn current_song(node: &Node) -> Option<EntryId> {

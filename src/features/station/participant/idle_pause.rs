@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::Participant;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{idle_pause_number, idle_resume_number};
+use lanradio_core::station::queue::Pause;
 use lanradio_wire::command::Change;
 use lanradio_wire::time::Instant;
 
@@ -47,16 +47,16 @@ impl Participant {
         let may_pause = (self.is_library_only() || member.keeps_running)
             && node.term().is_some()
             && !node.plan().queue().is_paused();
-        let (number, change) = match node.plan().queue().idle_pause() {
-            Some(pause) if has_listeners() => (idle_resume_number(pause), Change::Resume),
-            _ if may_pause && plays_from_library(node) && !has_listeners() => (
-                idle_pause_number(self.member.command_number()),
-                Change::Pause,
-            ),
+        let is_idle = match node.plan().queue().state().pause {
+            Some(Pause::Idle) if has_listeners() => false,
+            _ if may_pause && plays_from_library(node) && !has_listeners() => true,
             _ => return,
         };
+        let number = self.member.command_number();
         self.idle_pause.commanded_at = Some(now);
-        self.member.engine.handle_command(number, change, now);
+        self.member
+            .engine
+            .handle_command(number, Change::Idle(is_idle), now);
     }
 
     /// Whether the station has a listener that the site may not know of, such as a client of its stream.

@@ -292,9 +292,13 @@ impl Command for SetRepeat {
 }
 
 /// Put back the songs that were removed or replaced last.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct Undo {}
+pub(crate) struct Undo {
+    /// The `id` of the `remove`, `clear` or `enqueue` command to take back, instead of the latest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    edit: Option<String>,
+}
 
 impl Command for Undo {
     type Request = request::Undo;
@@ -302,7 +306,15 @@ impl Command for Undo {
     const REFUSED: &[&str] = &["by"];
 
     async fn handle(self, cx: Context<request::Undo>) -> HttpResult<Added> {
-        Ok(cx.send(request::Undo { number: cx.number }).await?.into())
+        let edit = self.edit.map(|id| u64::from_str_radix(&id, 16)).transpose();
+        let edit = edit.map_err(|_| invalid("edit must be the id of an earlier command"))?;
+        Ok(cx
+            .send(request::Undo {
+                number: cx.number,
+                edit,
+            })
+            .await?
+            .into())
     }
 }
 

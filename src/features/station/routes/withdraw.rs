@@ -51,7 +51,7 @@ mod tests {
     #[test]
     fn forwarded_withdrawal_arrives_unchanged_and_needs_a_song() {
         let withdraw = Withdraw {
-            song: EntryId([9; 16]).wished_by(3),
+            song: EntryId([9; 16]),
             guest: Some(3),
         };
         assert_eq!(parse(&withdraw.to_json().to_string()), Ok(withdraw));

@@ -22,8 +22,8 @@ pub(super) struct Interludes {
     recorded: Option<(EntryId, Source)>,
     /// The state of the queue in which it was last found to have run out.
     run_out: Option<Stamp>,
-    /// The mark of the interlude that has ended last.
-    ended: Option<EntryId>,
+    /// The request of the interlude that has ended last.
+    ended: Option<u64>,
     /// Its station, and when the rooms there have played its last frame.
     played_out: Option<(String, Instant)>,
 }
@@ -51,8 +51,8 @@ impl Interludes {
     fn handle_end(&mut self, cx: &mut Context<'_>) {
         let queue = cx.node.plan().queue();
         if self.run_out.replace(queue.stamp()) != self.run_out
-            && let Some(mark) = queue.interlude()
-            && self.ended.replace(mark) != Some(mark)
+            && let Some(request) = queue.state().interlude
+            && self.ended.replace(request) != Some(request)
             && let Some(station) = cx.site.presence().station.clone()
         {
             // Music that is lost here may play on beyond a partition. If it does not, the timetable restarts the station anyway.
@@ -71,14 +71,16 @@ impl Interludes {
     /// A wish does not change the source, because it belongs to whatever plays around it.
     fn follow_song(&mut self, cx: &mut Context<'_>) {
         let song = cx.node.current_song().and_then(|(on_air, _)| on_air.song());
-        if let Some(song) = song.filter(|song| song.wisher().is_none())
+        let song = song.and_then(|song| cx.node.song(song));
+        if let Some((song, intent)) = song.map(|song| (song.id, song.intent))
+            && intent.wisher.is_none()
             && self
                 .checked
                 .replace((song, Source::revision(cx.site.document())))
                 != self.checked
             && let Some(station) = cx.site.presence().station.clone()
         {
-            let source = Source::of_song(song, cx.site.document(), &station);
+            let source = Source::of_song(intent, cx.site.document(), &station);
             let before = self.recorded.replace((song, source));
             if before == self.recorded {
                 return;
@@ -87,7 +89,9 @@ impl Interludes {
             match (before, source) {
                 (_, Source::Chosen) => self.played_out = None,
                 // A single song has only interrupted the rule's music, so the queue never runs out.
-                (Some((_, Source::Chosen)), _) if cx.node.plan().queue().interlude().is_some() => {
+                (Some((_, Source::Chosen)), _)
+                    if cx.node.plan().queue().state().interlude.is_some() =>
+                {
                     self.await_last_frame(station, cx)
                 }
                 _ => {}

@@ -13,7 +13,6 @@ use crate::api::endpoint::with_id;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
 use crate::features::site::request::ForwardCommand;
-use crate::features::station::music_source::has_replaced;
 use crate::features::station::participant::symptoms::is_unplayable;
 use crate::features::station::request::ChangeQueue;
 use crate::features::station::routes::commands::Pause;
@@ -21,6 +20,7 @@ use crate::reporting::notice::{Notice, TimetableNotice};
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
 use lanradio_core::station::planner::TimetableRequests;
+use lanradio_core::station::queue::RequestId;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::SiteTime;
 use lanradio_timetable::states::{
@@ -190,7 +190,9 @@ impl States {
             has_library: self.has_library,
             is_on_air: is_on_air(cx.node),
             is_resuming: cx.is_resuming,
-            lacks: &|number| plan.has_whole_queue() && !has_replaced(number, plan.queue()),
+            lacks: &|number| {
+                plan.has_whole_queue() && plan.queue().receipt(RequestId::Command(number)).is_none()
+            },
         };
         self.machine.advance(table, &surroundings, time, now);
     }
@@ -305,7 +307,7 @@ fn fate(node: &Node) -> Option<Fate> {
         State::Over(EndReason::Stopped) => Some(Fate::Stopped),
         State::Over(EndReason::Ended) => Some(Fate::RanOut),
         State::Over(_) => None,
-        _ if queue.is_paused() && queue.idle_pause().is_none() => Some(Fate::Paused),
+        _ if queue.is_paused_by_user() => Some(Fate::Paused),
         _ => Some(Fate::Playing),
     }
 }

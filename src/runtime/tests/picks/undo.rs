@@ -1,8 +1,9 @@
 //! Undoing `clear`, `remove` and replacements.
 
-use super::super::{Id, World, flags, looped};
+use super::super::{Id, World, flags, looped, no_standby};
 use super::wishes::ask;
 use super::{JAZZ, everything, is_playing, offer_many, on_air, rooms, save_radio};
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::features::library::request::{Enqueue, Undo, When};
 use crate::features::station::participant::Place;
@@ -57,10 +58,16 @@ fn two_people_who_undo_at_once_restore_once() {
         remove(&mut world, hall, &["b"]);
         remove(&mut world, hall, &["c"]);
         let answers = [(hall, 1), (if at_one_node { hall } else { bar }, 2)]
-            .map(|(node, number)| world.submit(node, Undo { number }));
+            .map(|(node, number)| world.submit(node, Undo { number, edit: None }));
         let [first, second] = answers.map(|answer| world.wait_response(answer));
         assert_eq!(first, second);
-        let repeated = world.submit(hall, Undo { number: 1 });
+        let repeated = world.submit(
+            hall,
+            Undo {
+                number: 1,
+                edit: None,
+            },
+        );
         assert_eq!(world.wait_response(repeated), first);
         world.run(1.0);
         assert_eq!(world.titles(bar), ["a*", "c"]);
@@ -174,8 +181,8 @@ fn undo_of_a_replacement_keeps_each_wish_once_and_the_songs_that_were_added_sinc
             ..world.choose(&["y"], When::End)
         };
         world.enqueue(hall, added).unwrap();
-        let answers =
-            [(hall, 1), (bar, 2)].map(|(node, number)| world.submit(node, Undo { number }));
+        let answers = [(hall, 1), (bar, 2)]
+            .map(|(node, number)| world.submit(node, Undo { number, edit: None }));
         let [first, second] = answers.map(|answer| world.wait_response(answer).unwrap());
         assert_eq!(first, second);
         world.run(2.0);
@@ -212,16 +219,46 @@ fn replacements_are_undone_in_turn_back_to_a_pause_and_to_silence() {
 }
 
 #[test]
-fn replacement_at_a_node_that_is_only_joining_is_not_undone_into_silence() {
+fn replacement_at_a_node_that_is_only_joining_is_undone_through_a_later_one() {
     let (mut world, hall, ..) = on_air(60, &flags());
     let porch = world.listen("porch", &flags());
     world.pick(porch, &["x"], When::Replace);
-    world.run(3.0);
-    for node in [hall, porch] {
-        assert_eq!(world.undo(node), Err(RequestError::NothingToUndo));
-    }
-    world.run(3.0);
+    world.run(1.0);
+    let attic = world.listen("attic", &no_standby());
+    world.run(2.0);
     assert!(is_playing(&world, hall, "x"));
+    assert_eq!(world.undo(attic).unwrap().ids.len(), 3);
+    world.run(2.0);
+    assert_eq!(world.titles(hall), ["a*", "b", "c"]);
+}
+
+#[test]
+fn undo_that_names_a_replacement_waits_for_the_later_one_to_be_undone() {
+    let (mut world, hall, bar, _) = on_air(60, &flags());
+    let [first, second] = ["x", "y"].map(|song| {
+        let enqueue = world.choose(&[song], When::Replace);
+        let number = enqueue.number;
+        world.enqueue(bar, enqueue).unwrap();
+        world.run(1.0);
+        number
+    });
+    let mut undo = |number, edit| {
+        let result = world.ask(
+            hall,
+            Undo {
+                number,
+                edit: Some(edit),
+            },
+        );
+        result
+            .map(|songs| songs.title)
+            .map_err(|error| error.code())
+    };
+    assert_eq!(undo(1, first), Err(ErrorCode::Conflict));
+    assert_eq!(undo(2, second).as_deref(), Ok("x"));
+    assert_eq!(undo(3, second).as_deref(), Ok("x"));
+    assert_eq!(undo(4, first).as_deref(), Ok("a"));
+    assert_eq!(undo(5, 12_345), Err(ErrorCode::NothingToUndo));
 }
 
 #[test]

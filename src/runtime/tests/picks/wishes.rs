@@ -217,7 +217,7 @@ fn guest_withdraws_only_an_own_waiting_wish_through_any_node() {
         let song = world.ask_from(phone, hall, enqueue).unwrap().ids[0];
         Withdraw {
             song,
-            guest: song.wisher(),
+            guest: Some(u128::from_be_bytes(song.0) as u32),
         }
     });
     let at_station = |withdraw| WithdrawAt {

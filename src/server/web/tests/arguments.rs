@@ -44,7 +44,8 @@ const OBEYED: &str = r#"
     clear                 | {}                                          | Clear
     shuffle               | {}                                          | Shuffle
     repeat                | {"mode":"one"}                              | Repeat(One)
-    undo                  | {}                                          | Undo { number: 7 }
+    undo                  | {}                                          | Undo { number: 7, edit: None }
+    undo                  | {"edit":"1f"}                               | Undo { number: 7, edit: Some(31) }
     volume                | {"room":"bar","percent":5,"muted":true}     | Some("bar"), change: MutedAt(5)
     enqueue               | {"find":"a","when":"now"}                   | Find("a"), start_at: None, when: Now
     withdraw              | {"song":"SONG"}                             | Withdraw {

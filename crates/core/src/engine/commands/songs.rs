@@ -1,7 +1,7 @@
 //! The engine's entry points for this computer's songs and live sound. Each one forwards to the station's node.
 
 use crate::engine::Engine;
-use crate::station::queue::{Entry, EntryId, Place};
+use crate::station::queue::EntryId;
 use crate::station::supplier::{EncoderEvent, NewSong, Recording};
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
@@ -17,24 +17,9 @@ impl Engine {
         self.node.withdraw_song(song);
     }
 
-    /// Puts a removed song back.
-    pub fn restore_song(&mut self, entry: Entry, place: Place) {
-        self.node.restore_song(entry, place);
-    }
-
-    /// Removes songs of any owner, without a trace in the undo history.
-    pub fn remove_songs(&mut self, songs: impl IntoIterator<Item = EntryId>) {
-        self.node.remove_songs(songs);
-    }
-
     /// Makes this node keep a copy of its station's queue, even if it is not a standby.
     pub fn follow_queue(&mut self) {
         self.node.follow_queue();
-    }
-
-    /// Removes the latest edit from the undo history, because this node is restoring the songs that it removed.
-    pub fn begin_undo(&mut self) {
-        self.node.begin_undo();
     }
 
     /// Makes this node's songs replace those of senders that are gone.

@@ -22,9 +22,13 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most commands that wait at a time.
 pub(super) const MAX_WAITING: usize = 64;
 
-/// The commands that were given at this node and have not been answered.
+/// The commands that were given at this node.
 #[derive(Debug, Default)]
-pub(super) struct Outbox(VecDeque<Pending>);
+pub(super) struct Outbox {
+    unanswered: VecDeque<Pending>,
+    /// The latest [`MAX_WAITING`] answers, oldest first.
+    answers: VecDeque<(u64, Outcome)>,
+}
 
 #[derive(Debug)]
 struct Pending {
@@ -45,10 +49,12 @@ enum Request {
 impl Outbox {
     /// The commands that need a leader, with their numbers.
     pub(super) fn changes(&self) -> impl Iterator<Item = (u64, Change)> {
-        self.0.iter().filter_map(|pending| match pending.request {
-            Request::Queue(change) => Some((pending.number, change)),
-            Request::Room(..) => None,
-        })
+        self.unanswered
+            .iter()
+            .filter_map(|pending| match pending.request {
+                Request::Queue(change) => Some((pending.number, change)),
+                Request::Room(..) => None,
+            })
     }
 }
 
@@ -88,7 +94,13 @@ impl Node {
 
     /// Whether a command given here is unanswered.
     pub fn is_asking(&self) -> bool {
-        !self.ctx.outbox.0.is_empty()
+        !self.ctx.outbox.unanswered.is_empty()
+    }
+
+    /// The outcome of a recent command that was given here, once it is answered.
+    pub fn outcome(&self, number: u64) -> Option<Outcome> {
+        let mut answers = self.ctx.outbox.answers.iter();
+        answers.find_map(|(answered, outcome)| (*answered == number).then_some(*outcome))
     }
 
     /// Handles an answer from the leader or a room. The sender needs no check, because no other node knows the number.
@@ -100,7 +112,7 @@ impl Node {
 
     /// Sends the commands and answers that are due. Returns the next deadline.
     pub(super) fn tick_commands(&mut self) -> Option<Instant> {
-        while let Some(pending) = self.ctx.outbox.0.front()
+        while let Some(pending) = self.ctx.outbox.unanswered.front()
             && self.ctx.now.since(pending.since) >= COMMAND_TIMEOUT
         {
             self.ctx.answer_own(pending.number, Err(Refusal::NoAnswer));
@@ -108,7 +120,7 @@ impl Node {
         let timeout = self
             .ctx
             .outbox
-            .0
+            .unanswered
             .front()
             .map(|pending| pending.since + COMMAND_TIMEOUT);
         [
@@ -124,7 +136,11 @@ impl Node {
     fn enqueue(&mut self, number: u64, request: Request, now: Instant) -> bool {
         self.ctx.now = self.ctx.now.max(now);
         self.ctx.timers.is_due = true;
-        let outbox = &mut self.ctx.outbox.0;
+        self.ctx
+            .outbox
+            .answers
+            .retain(|(answered, _)| *answered != number);
+        let outbox = &mut self.ctx.outbox.unanswered;
         let is_known = outbox.iter().any(|pending| pending.number == number);
         let has_room = outbox.len() < MAX_WAITING;
         if !is_known && has_room {
@@ -146,7 +162,7 @@ impl Node {
         let leader = self.role.follower().and_then(|follower| follower.addr);
         let mut repeat_at = None;
         let mut messages = Vec::new();
-        for pending in &mut self.ctx.outbox.0 {
+        for pending in &mut self.ctx.outbox.unanswered {
             let number = pending.number;
             let (to, message) = match pending.request {
                 Request::Queue(change) => (
@@ -205,10 +221,21 @@ impl NodeContext {
         self.outbox.changes().next().is_some()
     }
 
+    /// Whether an undo is unanswered. It needs a station, even if none is on air.
+    pub(super) fn awaits_undo(&self) -> bool {
+        let mut changes = self.outbox.changes();
+        changes.any(|(_, change)| matches!(change, Change::Undo(_) | Change::UndoLatest(_)))
+    }
+
     pub(super) fn answer_own(&mut self, number: u64, outcome: Outcome) {
-        let before = self.outbox.0.len();
-        self.outbox.0.retain(|pending| pending.number != number);
-        if self.outbox.0.len() < before {
+        let before = self.outbox.unanswered.len();
+        self.outbox
+            .unanswered
+            .retain(|pending| pending.number != number);
+        if self.outbox.unanswered.len() < before {
+            let answers = &mut self.outbox.answers;
+            answers.push_back((number, outcome));
+            answers.drain(..answers.len().saturating_sub(MAX_WAITING));
             self.emit(Event::Commanded { number, outcome });
         }
     }

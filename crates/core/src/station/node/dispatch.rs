@@ -92,7 +92,7 @@ impl Node {
         ctx.timers.leader_missed_at = None;
         ctx.outputs.extend(ctx.timers.take_delayed(Some(ctx.now)));
         self.tick_role(frames);
-        self.record_edits();
+        self.ctx.review_edits();
         let deadlines = [
             self.tick_relieved(),
             self.role.tick_hello(&mut self.ctx, frames),

@@ -127,7 +127,11 @@ impl Founder {
         if let Some((station, _)) = covered {
             ctx.emit(Event::Busy { station });
             ctx.timers.found_at = now + RETRY_INTERVAL;
-        } else if ctx.expects_sound || ctx.supplier.is_adding() || ctx.session.is_resumed {
+        } else if ctx.expects_sound
+            || ctx.supplier.is_adding()
+            || ctx.session.is_resumed
+            || ctx.awaits_undo()
+        {
             return Break(Transition::Found);
         }
         // A listener tries again later if it has songs.

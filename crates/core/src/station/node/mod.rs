@@ -66,6 +66,7 @@ mod ending;
 mod flow;
 mod follower;
 mod founder;
+mod history;
 mod interface;
 mod leader;
 mod live;
@@ -110,7 +111,6 @@ pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
 use super::room::Room;
 use super::supplier::Supplier;
-use super::undo::History;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
 pub use crate::station::flaws::Flaw;
@@ -208,7 +208,7 @@ struct NodeContext {
     /// The timetable's requests, whose songs this node shuffles and trims while it leads.
     timetable: TimetableRequests,
     outbox: commands::Outbox,
-    undo_history: History,
+    edits: history::Edits,
 
     // This computer as a listener.
     room: Room,
@@ -280,7 +280,7 @@ impl Node {
             expects_sound: false,
             timetable: TimetableRequests::default(),
             outbox: commands::Outbox::default(),
-            undo_history: History::default(),
+            edits: history::Edits::default(),
             room: Room::new(config.node),
             reporter: Reporter::default(),
             delivery: Delivery::default(),

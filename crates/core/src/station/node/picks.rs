@@ -1,10 +1,9 @@
-//! The node's interface for picks and undo, and its behaviour between stations, which it must outlast to accept picks.
+//! The node's interface for picks, and its behaviour between stations, which it must outlast to accept picks.
 
 use super::Node;
 use super::roles::Role;
 use super::waiting::WhenOffAir;
-use crate::station::queue::{Entry, EntryId, Place, Presence, SharedEntry};
-use crate::station::undo::History;
+use crate::station::queue::{EntryId, Presence, SharedEntry};
 use lanradio_wire::NodeId;
 
 impl Node {
@@ -59,40 +58,8 @@ impl Node {
         self.ctx.supplier.added_after(song)
     }
 
-    /// The songs that users have recently removed, in this station or an earlier one.
-    pub fn history(&self) -> &History {
-        &self.ctx.undo_history
-    }
-
-    /// Takes the latest edit off the history, because this node restores its songs.
-    pub(crate) fn begin_undo(&mut self) {
-        self.ctx.undo_history.pop(self.ctx.now);
-    }
-
-    /// Puts a removed song back; see [`Supplier::restore`](crate::station::supplier::Supplier::restore).
-    pub(crate) fn restore_song(&mut self, entry: Entry, place: Place) {
-        self.ctx.supplier.restore(entry, place);
-        self.ctx.timers.is_due = true;
-    }
-
-    /// Removes entries of any owner; see [`Supplier::remove_songs`](crate::station::supplier::Supplier::remove_songs).
-    pub(crate) fn remove_songs(&mut self, ids: impl IntoIterator<Item = EntryId>) {
-        self.ctx.supplier.remove_songs(ids);
-        self.ctx.timers.is_due = true;
-    }
-
     /// Makes this node keep a copy of its station's queue, even if it is not a standby.
     pub(crate) fn follow_queue(&mut self) {
         self.ctx.timers.is_due |= self.ctx.supplier.follow_queue();
-    }
-
-    /// Moves the removals that the plan has seen into the history.
-    pub(super) fn record_edits(&mut self) {
-        let edits = self.ctx.session.plan.take_edits();
-        let plan = &self.ctx.session.plan;
-        let heard = plan.music_at(self.heard());
-        self.ctx
-            .undo_history
-            .handle_edits(edits, plan.queue(), heard, self.ctx.now);
     }
 }

@@ -3,7 +3,7 @@
 use super::Node;
 use super::roles::Role;
 use crate::station::planner::TimetableRequests;
-use crate::station::queue::{MAX_ENTRIES, Op, Proposal, ProposalError};
+use crate::station::queue::{Op, Place, Proposal, ProposalError};
 use lanradio_wire::time::Instant;
 
 impl Node {
@@ -44,9 +44,11 @@ impl Node {
             return Err(ProposalError::Malformed(bytes.len()));
         }
         let is_stranger = !peers.is_present(proposal.node);
-        let only_adds =
-            !proposal.ops.is_empty() && proposal.ops.iter().all(|op| matches!(op, Op::Add(..)));
-        let is_full = only_adds && queue.len() >= MAX_ENTRIES;
+        let only_adds = !proposal.ops.is_empty()
+            && proposal.ops.iter().all(
+                |op| matches!(op, Op::Add(_, place) if !matches!(place, Place::Instead { .. })),
+            );
+        let is_full = only_adds && queue.is_full();
         // A leader that waits to leave may need its heir to hold a growing song, so the encoder must be able to finish it. A sender
         // that is leaving too needs its songs in the queue, or nobody would copy them.
         let is_awaited = || {

@@ -178,7 +178,7 @@ impl Node {
             }
             session.copier.handle_change();
             self.ctx.timers.is_due = true;
-            self.record_edits();
+            self.ctx.review_edits();
             self.ctx.rescue_edits();
             self.ctx.handle_queue_change();
         } else if follower.election.has_begun() {
@@ -363,13 +363,6 @@ impl NodeContext {
             .filter(|_| !self.flaws.has(Flaw::DropsLosingEdits))
         {
             self.supplier.rescue(&displaced, &session.plan);
-            let queue = session.plan.queue();
-            let removal = displaced
-                .queue
-                .removal_in(queue, |id| displaced.on_air.contains(&id));
-            if let Some(removal) = removal {
-                self.undo_history.push(removal, self.now);
-            }
         }
         if session.plan.has_whole_queue() && !session.removed.is_empty() {
             let removed = std::mem::take(&mut session.removed);

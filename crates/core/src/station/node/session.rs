@@ -11,7 +11,7 @@ use crate::station::clock::Clock;
 use crate::station::contest::Background;
 use crate::station::frame_history::FrameHistory;
 use crate::station::plan::Plan;
-use crate::station::queue::EntryId;
+use crate::station::queue::{Cause, EntryId};
 use crate::station::repair::Repair;
 use crate::station::replication::{Copier, Holdings, PlanServer, PlanSync};
 use crate::station::roster::Roster;
@@ -118,7 +118,7 @@ impl Session {
         self.held_to = old.held_to;
         self.assessed_at = old.assessed_at;
         self.removed = if old.plan.has_whole_queue() {
-            old.plan.queue().removed().collect()
+            old.plan.queue().dropped(Cause::Removed).collect()
         } else {
             std::mem::take(&mut old.removed)
         };

@@ -74,6 +74,11 @@ impl Node {
         self.ctx.supplier.supplies(&self.ctx.session.plan, song)
     }
 
+    /// Whether users have cleared or replaced the list that this node was started with, and have not undone that.
+    pub fn is_list_swept(&self) -> bool {
+        self.ctx.supplier.is_list_swept(&self.ctx.session.plan)
+    }
+
     /// The next song of the queue, or of the `fallback`, to encode; see [`Supplier::next_job`].
     pub fn next_to_encode(
         &self,
@@ -181,10 +186,24 @@ impl Node {
 
     /// Sends this follower's proposal, or founds a station for a listener's songs. Returns the next deadline.
     pub(super) fn tick_supplier(&mut self) -> Option<Instant> {
+        // An undo can give songs back to a node that has brought none to this station.
+        let me = self.ctx.config.node;
+        if self
+            .ctx
+            .session
+            .plan
+            .queue()
+            .pick_owners()
+            .any(|owner| owner == me)
+        {
+            self.ctx.supplier.follow_queue();
+        }
         let follower = match &self.role {
             Role::Waiting(_)
                 if self.ctx.when_off_air != WhenOffAir::Leaves
-                    && (self.ctx.expects_sound || self.ctx.supplier.has_unplayed()) =>
+                    && (self.ctx.expects_sound
+                        || self.ctx.supplier.has_unplayed()
+                        || self.ctx.awaits_undo()) =>
             {
                 return self.found_when_due();
             }

@@ -95,6 +95,7 @@ impl Node {
     pub(super) fn found_station(&mut self, at: Instant) {
         let station = StationId(self.ctx.random.bits() as u32);
         self.enter_station(station, self.ctx.config.first_frame);
+        self.ctx.pass_on_history();
         self.become_founding(at);
         self.decide_songs();
     }
@@ -118,6 +119,7 @@ impl Node {
             _ => {}
         }
         let position = self.play_position();
+        self.ctx.keep_history();
         self.ctx
             .supplier
             .handle_station_end(&self.ctx.session.plan, position, self.ctx.now);

@@ -21,7 +21,7 @@ impl Content {
         let state = queue.state();
         let playback = (
             (state.cursor, state.fallback_cursor),
-            (queue.is_paused(), queue.repeat()),
+            (state.pause, queue.repeat()),
             &state.adding,
             state.commands.back(),
         );

@@ -13,9 +13,9 @@ use std::collections::BTreeSet;
 
 use minicbor::{Decode, Encode};
 
-use super::queue::{EntryId, MAX_ENTRIES, Op, Queue, SharedEntry};
+use super::queue::{EntryId, History, MAX_ENTRIES, Op, Queue, SharedEntry};
 use super::timeline::{Span, Timeline};
-use super::undo::Edits;
+
 use digest::Content;
 pub use joints::{append_ending, append_song, is_last_of_sound};
 use lanradio_wire::asset::Asset;
@@ -68,9 +68,6 @@ pub struct Plan {
     origin: Origin,
     /// What the name stands for, if this node leads and has checked that.
     published: Option<Content>,
-    edits: Edits,
-    /// No song has been added since the latest `clear`.
-    is_cleared: bool,
 }
 
 impl Plan {
@@ -124,21 +121,17 @@ impl Plan {
 
     /// Applies an operation to the queue; see [`Queue::apply`].
     pub fn apply(&mut self, author: u64, op: Op) {
-        self.edits.note(&self.queue, &op);
-        self.is_cleared |= matches!(op, Op::Clear(_));
-        let songs = self.queue.len();
         self.queue.apply(author, op);
-        self.is_cleared &= self.queue.len() <= songs;
     }
 
     /// Whether a user has cleared the queue, and nobody has added a song since.
     pub fn is_cleared(&self) -> bool {
-        self.is_cleared
+        self.queue.state().is_cleared
     }
 
-    /// Takes the edits that the undo history needs from the operations since the last call.
-    pub fn take_edits(&mut self) -> Edits {
-        std::mem::take(&mut self.edits)
+    /// Gives the plan of a new station the undo history of an earlier one.
+    pub fn inherit(&mut self, history: History) {
+        self.queue.inherit(history);
     }
 
     /// Changes the timeline while reading the queue.
@@ -156,8 +149,7 @@ impl Plan {
     /// Replaces the queue, and returns the old one.
     pub fn install_queue(&mut self, queue: Queue, origin: Origin) -> Queue {
         self.origin = origin;
-        self.edits.is_replaced = true;
-        self.is_cleared = queue.is_left_by_clear();
+
         std::mem::replace(&mut self.queue, queue)
     }
 

@@ -214,7 +214,7 @@ fn every_change_of_playback_gives_the_plan_a_new_name() {
         |plan| plan.timeline.close(4),
         |plan| plan.timeline.set_run_end(Some(FrameIndex(4))),
         |plan| plan.apply(AUTHOR, Op::Repeat(Repeat::All)),
-        |plan| plan.apply(AUTHOR, Op::Pause(true)),
+        |plan| plan.apply(AUTHOR, Op::Pause(Some(crate::station::queue::Pause::User))),
         |plan| plan.apply(AUTHOR, Op::Receipt(RequestId::Command(1), Ok(()))),
     ];
     let mut digests = BTreeSet::new();

@@ -8,7 +8,7 @@ use std::ops::Range;
 use super::schedule::is_queued;
 use super::{HORIZON_FRAMES, Notice, Planning};
 use crate::station::plan::{OnAir, Plan};
-use crate::station::queue::{Entry, EntryId, Op, RequestId, SharedEntry, Shuffled, Turn};
+use crate::station::queue::{Entry, EntryId, Op, Pause, RequestId, SharedEntry, Turn};
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
 use lanradio_wire::{FrameIndex, TrackId};
@@ -48,9 +48,12 @@ impl Planning<'_> {
     /// Carries out the command with this number, and records its outcome in the queue.
     pub fn carry_out(&mut self, number: u64, change: Change) -> Outcome {
         let horizon = self.horizon();
-        let outcome = self.change(change);
+        let outcome = self.change(number, change);
         self.finish_command(horizon);
-        self.apply(Op::Receipt(RequestId::Command(number), outcome));
+        // These can be repeated without harm, and the receipts are to show only what users have done.
+        if !matches!(change, Change::Idle(_) | Change::Confirm(_)) {
+            self.apply(Op::Receipt(RequestId::Command(number), outcome));
+        }
         outcome
     }
 
@@ -60,8 +63,9 @@ impl Planning<'_> {
         self.finish_edit(cut);
     }
 
-    fn change(&mut self, change: Change) -> Outcome {
-        let is_paused = self.plan.queue().is_paused();
+    fn change(&mut self, number: u64, change: Change) -> Outcome {
+        let pause = self.plan.queue().state().pause;
+        let is_paused = pause.is_some();
         let is_live = self.plan.timeline.is_live();
         let is_live_id = |id: TrackId| id == OnAir::Live.id();
         match change {
@@ -81,6 +85,7 @@ impl Planning<'_> {
             | Change::SeekBy(_)
             | Change::Pause
             | Change::Toggle
+            | Change::Idle(true)
                 if is_live =>
             {
                 return Err(Refusal::Live);
@@ -104,10 +109,19 @@ impl Planning<'_> {
             Change::Play(id) => self.play(id)?,
             Change::Seek(frame) => self.seek(|_| frame)?,
             Change::SeekBy(by) => self.seek(|at| at.saturating_add_signed(by))?,
-            Change::Pause | Change::Toggle if !is_paused => self.pause(),
-            Change::Resume | Change::Toggle if is_paused => self.apply(Op::Pause(false)),
-            Change::Pause | Change::Resume | Change::Toggle => {}
-            Change::Remove(id) => self.remove(self.song(id)?.id),
+            Change::Pause | Change::Toggle if !is_paused => self.pause(Pause::User),
+            Change::Pause if pause == Some(Pause::Idle) => self.apply(Op::Pause(Some(Pause::User))),
+            Change::Idle(true) if !is_paused => self.pause(Pause::Idle),
+            Change::Idle(false) if pause == Some(Pause::Idle) => self.apply(Op::Pause(None)),
+            Change::Resume | Change::Toggle if is_paused => self.apply(Op::Pause(None)),
+            Change::Pause | Change::Resume | Change::Toggle | Change::Idle(_) => {}
+            Change::Remove(id) => self.delete(self.song(id)?.id, number),
+            Change::Undo(edit) => self.undo(edit, number)?,
+            Change::UndoLatest(seen) => self.undo_latest(seen, number)?,
+            Change::Confirm(request) => {
+                let receipt = self.plan.queue().receipt(RequestId::Command(request));
+                receipt.unwrap_or(Err(Refusal::NoAnswer))?;
+            }
             Change::Move { song, before } => {
                 let before = before.map(|before| self.song(before)).transpose()?;
                 self.reorder(Op::Move(
@@ -115,12 +129,16 @@ impl Planning<'_> {
                     before.map(|before| before.id),
                 ));
             }
-            Change::Clear => self.clear(),
+            Change::Clear => self.reorder(Op::Clear {
+                kept: self.coming_song(),
+                command: number,
+            }),
             Change::Shuffle => {
                 let seed = self.planner.random.bits();
-                self.reorder(Op::Shuffle(seed));
-                let songs = Shuffled::Queue(self.plan.queue().stamp().number);
-                self.apply(Op::Remove(songs.mark()));
+                self.reorder(Op::Shuffle {
+                    seed,
+                    by_user: true,
+                });
             }
             Change::Repeat(repeat) => {
                 // Asking for the loop again begins a new one, in which the song that a `clear` has left repeats.
@@ -140,29 +158,9 @@ impl Planning<'_> {
         self.apply(op);
     }
 
-    /// Marks the removals that follow as a bulk removal. A merge after a partition does not carry those over to the winning side.
-    pub(super) fn mark_sweep(&mut self) {
-        let mark = EntryId::sweep_mark(self.planner.random.bits());
-        self.apply(Op::Remove(mark));
-    }
-
     pub(super) fn remove(&mut self, song: EntryId) {
         self.skip(song);
         self.reorder(Op::Remove(song));
-    }
-
-    fn clear(&mut self) {
-        self.mark_sweep();
-        let kept = self.coming_song();
-        if let Some(song) = kept {
-            // A node that loads the queue later sees only this mark, and not the operation.
-            self.apply(Op::Remove(song.last_mark()));
-            // The loop stays, because MPD apps clear and then add. This mark keeps the song from repeating on its own.
-            if let Some(laps) = self.plan.queue().state().laps {
-                self.apply(Op::Remove(song.last_lap_mark(laps.since)));
-            }
-        }
-        self.reorder(Op::Clear(kept));
     }
 
     fn song(&self, id: TrackId) -> Result<SharedEntry, Refusal> {
@@ -198,7 +196,7 @@ impl Planning<'_> {
     }
 
     /// Stops what is playing: it is hushed up to the horizon, and cut there.
-    fn stop_song(&mut self) {
+    pub(super) fn stop_song(&mut self) {
         if self.plan.timeline.is_live() {
             return;
         }
@@ -244,10 +242,15 @@ impl Planning<'_> {
             .find(|next| next.id != song)
             .or_else(|| queue.playable().next())
             .filter(is_cued);
-        if let Some((next, start)) = next.map(|next| (next.id, self.start_of(next))) {
-            self.apply(Op::Pass(next)); // keeps unavailable entries ahead of the cursor
-            self.apply(Op::Cue(next, start));
+        if let Some(next) = next.cloned() {
+            self.cue_next(&next);
         }
+    }
+
+    /// Cues the next playable song at its start.
+    pub(super) fn cue_next(&mut self, next: &Entry) {
+        self.apply(Op::Pass(next.id)); // keeps unavailable entries ahead of the cursor
+        self.apply(Op::Cue(next.id, self.start_of(next)));
     }
 
     /// The frame at which a chosen song starts. A radio starts live.
@@ -272,7 +275,7 @@ impl Planning<'_> {
         let song = self.song(id)?;
         self.jump(&song, self.start_of(&song))?;
         if self.plan.queue().is_paused() {
-            self.apply(Op::Pause(false));
+            self.apply(Op::Pause(None));
         }
         Ok(())
     }
@@ -305,7 +308,7 @@ impl Planning<'_> {
     }
 
     /// Ends the run at the horizon. The song resumes with the first frame that was not heard.
-    fn pause(&mut self) {
+    fn pause(&mut self, pause: Pause) {
         let horizon = self.horizon();
         let hushed = &self.air.hushed;
         // An earlier run has been heard to its end, even if this one began less than a buffer ago.
@@ -336,6 +339,12 @@ impl Planning<'_> {
             self.rewind(sent.cloned().collect::<Vec<_>>().iter());
             self.apply(Op::Cue(song, frame));
         }
+        self.end_run(horizon);
+        self.apply(Op::Pause(Some(pause)));
+    }
+
+    /// Ends the run for a pause, no later than at `horizon`.
+    pub(super) fn end_run(&mut self, horizon: FrameIndex) {
         if !self.air.is_idle {
             let end = self
                 .plan
@@ -344,6 +353,5 @@ impl Planning<'_> {
                 .map_or(horizon, |end| end.min(horizon));
             self.plan.timeline.set_run_end(Some(end));
         }
-        self.apply(Op::Pause(true));
     }
 }

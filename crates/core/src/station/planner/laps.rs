@@ -7,9 +7,7 @@
 use super::Planning;
 use super::commands::heard_song;
 use super::schedule::is_held;
-use crate::station::queue::{
-    Cursor, Entry, EntryId, MAX_PLAYED, Op, Queue, Replacement, RequestSeeds, SharedEntry,
-};
+use crate::station::queue::{Cursor, Entry, EntryId, Op, Queue, SharedEntry};
 use lanradio_wire::command::Repeat;
 
 /// Enough time to encode and copy the start of any song, in frames: 10 s. With less, the next song must be one that is already here.
@@ -84,7 +82,10 @@ impl Planning<'_> {
         let one_offs = waiting_one_offs(self.plan.queue());
         for _ in 0..MAX_SHUFFLES {
             let seed = self.planner.random.bits();
-            self.apply(Op::Shuffle(seed));
+            self.apply(Op::Shuffle {
+                seed,
+                by_user: false,
+            });
             if !has_song_twice_in_a_row(self.plan.queue()) {
                 break;
             }
@@ -141,13 +142,10 @@ fn has_song_twice_in_a_row(queue: &Queue) -> bool {
 /// replace the music, and holds again if they undo that.
 fn is_loop_of(request: u64, queue: &Queue) -> bool {
     let songs = queue.entries().filter(|song| queue.repeats(song)).count();
-    let replacement = Replacement {
-        seed: RequestSeeds::of(request, true).ids,
-        // The request's length is not recorded, and people may have removed some of its songs.
-        songs: 2 * songs + MAX_PLAYED,
-        keeps_wishes: false,
-    };
-    songs >= MIN_SONGS && 2 * replacement.songs_in(queue).len() > songs
+    let own = queue
+        .entries()
+        .filter(|song| song.intent.is_of_request(request));
+    songs >= MIN_SONGS && 2 * own.count() > songs
 }
 
 /// The one-offs that have yet to play, in order, each with the number of the loop's songs that come before it.

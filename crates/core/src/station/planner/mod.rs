@@ -4,6 +4,7 @@
 //! them. A change takes effect no earlier than the horizon, because standbys may already have covered that far (trace 12).
 //!
 //! * `commands`: what users ask for; `quick_cut`: the exception that makes a skip fast; `seeking`: waiting for the encoder
+//! * `edits`: removing, clearing, replacing, and their undo
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
 //! * `laps`: a new order for each lap of a shuffled loop
@@ -13,6 +14,7 @@
 //! * `voices`: announcements
 
 mod commands;
+mod edits;
 mod laps;
 mod lead_in;
 mod losses;
@@ -66,6 +68,8 @@ pub struct Planner {
     replaced_by: Option<NodeId>,
     /// The song that began last, while the station may have a shuffled loop.
     begun: Option<EntryId>,
+    /// When a user last removed a song.
+    deleted_at: Option<Instant>,
     silent_end: Option<SilentEnd>,
     lead_in: LeadIn,
     notices: VecDeque<Notice>,
@@ -111,7 +115,7 @@ pub struct Air {
     pub timetable: TimetableRequests,
 }
 
-/// The numbers of the requests by which the timetable has put music on a station. The ids of their songs derive from them.
+/// The numbers of the requests by which the timetable has put music on a station.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TimetableRequests {
     /// The latest request for opening hours, and the latest by which somebody has gone back to that music.
@@ -144,6 +148,7 @@ impl Planner {
             awaits_adoption_until: BTreeMap::new(),
             replaced_by: None,
             begun: None,
+            deleted_at: None,
             silent_end: None,
             lead_in: LeadIn::default(),
             notices: VecDeque::new(),

@@ -42,6 +42,13 @@ impl Planning<'_> {
         }
         for op in ops {
             match op {
+                Op::Add(
+                    entries,
+                    Place::Instead {
+                        command,
+                        keeps_wishes,
+                    },
+                ) => self.replace(entries, command, keeps_wishes),
                 Op::Add(ref entries, _)
                     if entries
                         .iter()
@@ -155,7 +162,7 @@ impl Planning<'_> {
         if let Some(first) = first.map(|span| span.first.max(horizon)) {
             self.cut(first);
         }
-        self.mark_sweep();
+
         for owner in gone {
             self.apply(Op::Evict(owner));
         }

@@ -94,8 +94,9 @@ impl Planning<'_> {
             !song.label.album.is_empty() && other.label.album == song.label.album
         };
         let mut requests = self.air.timetable.playing.into_iter().flatten();
-        let mut is_unattended =
-            || song.turn == Turn::Fallback || requests.any(|number| song.id.is_of_request(number));
+        let mut is_unattended = || {
+            song.turn == Turn::Fallback || requests.any(|number| song.intent.is_of_request(number))
+        };
         !neighbours.is_empty()
             && !queue.state().repeats_one
             && (queue.is_shuffled(song) || !neighbours.iter().any(is_on_album) && is_unattended())

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use super::list::{EntryList, Key};
 use super::order::{cursor_key, start};
 use super::{
-    Cursor, Entry, EntryId, Laps, ListId, MAX_ENTRIES, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op,
-    Place, Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
+    Cause, Cursor, Entry, EntryId, Laps, ListId, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op, Place,
+    Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
 };
 use crate::station::random::Random;
 use lanradio_wire::NodeId;
@@ -21,14 +21,28 @@ impl Queue {
         match &mut op {
             Op::Add(entries, place) => self.add(entries, *place, number),
             Op::Update(entry) => self.update(entry),
-            Op::Remove(id) => self.remove(*id, true),
-            Op::Retire(id) => self.remove(*id, false),
-            Op::Clear(kept) => self.clear(*kept),
-            Op::Evict(owner) => self.remove_where(|_, entry| entry.owner == *owner),
+            Op::Remove(id) => self.remove(*id, Cause::Removed),
+            Op::Retire(id) => self.remove(*id, Cause::Played),
+            Op::Delete {
+                song,
+                command,
+                joins,
+            } => self.delete(*song, *command, *joins),
+            Op::Clear { kept, command } => self.clear(*kept, *command, number),
+            Op::Replace(replacement) => self.replace(replacement, number),
+            Op::Dismiss => self.dismiss(),
+            Op::Undo(undo) => self.undo(undo, number),
+            Op::Expire(command) => self.history.expire(*command),
+            Op::Evict(owner) => self.sweep(owner.0, number, |_, entry| entry.owner == *owner),
             Op::Move(id, before) => self.move_before(*id, *before),
-            Op::Shuffle(seed) => self.shuffle(*seed),
+            Op::Shuffle { seed, by_user } => {
+                self.shuffle(*seed);
+                if *by_user {
+                    self.state.shuffled_at = number;
+                }
+            }
             Op::Repeat(repeat) => self.set_repeat(*repeat, number),
-            Op::Pause(is_paused) => self.state.is_paused = *is_paused,
+            Op::Pause(pause) => self.state.pause = *pause,
             Op::Cue(id, frame) => self.cue(*id, (*frame).min(MAX_FRAMES)),
             Op::Pass(id) => self.pass(*id),
             Op::Lose(id, loss) => self.list_of(*id).0.update(*id, |entry| {
@@ -51,40 +65,54 @@ impl Queue {
     }
 
     /// Adds entries, and sets their `added` number in place so that the log can share them with the queue.
-    fn add(&mut self, entries: &mut [SharedEntry], mut place: Place, number: u64) {
+    pub(super) fn add(&mut self, entries: &mut [SharedEntry], mut place: Place, number: u64) {
+        let is_superseded =
+            matches!(place, Place::Continuing(id) if self.cause(id) == Some(Cause::Swept));
         for entry in entries {
-            if self.knows(entry.id) || self.len() >= MAX_ENTRIES {
+            if self.knows(entry.id) || self.is_full() {
                 continue;
             }
-            if self.is_cleared(entry) {
-                self.tombstones.push(Tombstone::of(entry, true));
+            if is_superseded || self.is_cleared(entry) {
+                self.tombstones.push(Tombstone::of(entry, Cause::Swept));
                 continue;
             }
-            if entry.added != number {
-                entry.make_mut().added = number;
-            }
-            if entry.turn == Turn::Fallback {
-                self.fallback.insert_after(Key::MAX, entry.clone());
+            self.insert(entry, place, number);
+            if entry.turn == Turn::Fallback || place == Place::Played {
                 continue;
             }
-            if place == Place::Played {
-                self.insert_as_played(entry.clone());
-                continue;
+            if entry.intent.is_interlude {
+                self.state.interlude = entry.intent.request;
             }
-            if entry.turn == Turn::Looped && !self.is_looped() {
-                self.state.spent = self.passed().map(|entry| entry.id).collect();
-                self.state.laps = Some(Laps {
-                    since: number,
-                    includes_earlier: false,
-                });
+            if place != Place::End {
+                place = Place::After(entry.id);
             }
-            let after = self.place(place, entry);
-            self.main.insert_after(after, entry.clone());
-            match place {
-                Place::End if self.is_one_off(entry) => self.state.last_one_off = Some(entry.id),
-                Place::End => {}
-                _ => place = Place::After(entry.id),
-            }
+        }
+    }
+
+    /// Inserts an entry that the queue does not know.
+    pub(super) fn insert(&mut self, entry: &mut SharedEntry, place: Place, number: u64) {
+        if entry.added != number {
+            entry.make_mut().added = number;
+        }
+        self.state.is_cleared = false;
+        if entry.turn == Turn::Fallback {
+            self.fallback.insert_after(Key::MAX, entry.clone());
+            return;
+        }
+        if place == Place::Played {
+            return self.insert_as_played(entry.clone());
+        }
+        if entry.turn == Turn::Looped && !self.is_looped() {
+            self.state.spent = self.passed().map(|entry| entry.id).collect();
+            self.state.laps = Some(Laps {
+                since: number,
+                includes_earlier: false,
+            });
+        }
+        let after = self.place(place, entry);
+        self.main.insert_after(after, entry.clone());
+        if place == Place::End && self.is_one_off(entry) {
+            self.state.last_one_off = Some(entry.id);
         }
     }
 
@@ -99,7 +127,7 @@ impl Queue {
     }
 
     /// Whether a new entry belongs to a list that `clear` has ended. A list is named after the node that began it.
-    fn is_cleared(&self, entry: &Entry) -> bool {
+    pub(super) fn is_cleared(&self, entry: &Entry) -> bool {
         let has_ended = |list: ListId| {
             [entry.owner, NodeId(list.0)]
                 .iter()
@@ -112,15 +140,15 @@ impl Queue {
     fn place(&self, place: Place, entry: &Entry) -> Key {
         let cursor = cursor_key(&self.main, self.state.cursor);
         let after = match place {
-            Place::Next if entry.id.wisher().is_some() => {
+            Place::Next if entry.intent.wisher.is_some() => {
                 let is_waiting =
                     |wish: &&SharedEntry| !self.is_spent(wish.id) && !self.repeats(wish);
                 let last = self.main.wishes(cursor + 1..).rfind(is_waiting);
                 last.map_or(Some(cursor), |last| self.main.key(last.id))
             }
-            Place::Next => Some(cursor),
+            Place::Next | Place::Instead { .. } => Some(cursor),
             Place::Before(id) => self.main.key(id).map(|key| key - 1),
-            Place::After(id) => self.main.key(id),
+            Place::After(id) | Place::Continuing(id) => self.main.key(id),
             Place::End | Place::Played => None,
         };
         match (after, self.is_looped()) {
@@ -155,13 +183,15 @@ impl Queue {
                 list: entry.list,
                 turn: entry.turn,
                 added: entry.added,
+                intent: entry.intent,
                 loss: entry.loss.filter(|_| is_same_encoding),
                 ..new.clone()
             };
         });
     }
 
-    fn remove(&mut self, id: EntryId, was_removed: bool) {
+    pub(super) fn remove(&mut self, id: EntryId, cause: Cause) {
+        self.state.outgoing.take_if(|song| *song == id);
         if self.state.repeats_one && self.state.cursor.entry() == Some(id) {
             let next = self
                 .available()
@@ -175,8 +205,8 @@ impl Queue {
         self.release_cursor(id);
         self.state.spent.remove(&id);
         match self.list_of(id).0.remove(id) {
-            Some(entry) => self.tombstones.push(Tombstone::of(&entry, was_removed)),
-            None if was_removed => self.tombstones.push(Tombstone::of_unknown(id)),
+            Some(entry) => self.tombstones.push(Tombstone::of(&entry, cause)),
+            None if cause != Cause::Played => self.tombstones.push(Tombstone::of_unknown(id)),
             None => {}
         }
     }
@@ -190,21 +220,13 @@ impl Queue {
         }
     }
 
-    fn clear(&mut self, kept: Option<EntryId>) {
-        if self.state.cleared.len() >= MAX_OWNERS {
-            self.state.cleared.clear();
-        }
-        self.state.cleared.extend(&self.state.adding);
-        self.remove_where(|queue, entry| {
-            Some(entry.id) != kept && entry.turn != Turn::Fallback && queue.is_upcoming(entry.id)
-        });
-    }
-
-    /// Removes the matching entries by rebuilding the lists, which is several times as fast as removing a long list entry by entry.
-    fn remove_where(&mut self, should_remove: impl Fn(&Queue, &Entry) -> bool) {
+    /// Sweeps the matching entries by rebuilding the lists, which is several times as fast as removing a long list entry by entry.
+    pub(super) fn remove_where(&mut self, should_remove: impl Fn(&Queue, &Entry) -> bool) {
         let all = self.entries().chain(self.fallback_entries());
         let gone = all.filter(|entry| should_remove(self, entry));
-        let tombstones: Vec<Tombstone> = gone.map(|entry| Tombstone::of(entry, true)).collect();
+        let tombstones: Vec<Tombstone> = gone
+            .map(|entry| Tombstone::of(entry, Cause::Swept))
+            .collect();
         let gone: BTreeSet<EntryId> = tombstones.iter().map(|tombstone| tombstone.id).collect();
         for tombstone in tombstones {
             self.tombstones.push(tombstone);
@@ -214,9 +236,10 @@ impl Queue {
             ids.into_iter().flatten().find(|id| gone.contains(id))
         };
         while let Some(id) = at_cursor(&self.state) {
-            self.remove(id, true);
+            self.remove(id, Cause::Swept);
         }
         self.state.spent.retain(|id| !gone.contains(id));
+        self.state.outgoing.take_if(|song| gone.contains(song));
         for list in [&mut self.main, &mut self.fallback] {
             let kept = list.range(..).filter(|entry| !gone.contains(&entry.id));
             *list = EntryList::of(kept.cloned().collect());
@@ -255,7 +278,7 @@ impl Queue {
         self.main = EntryList::of(entries);
     }
 
-    fn set_repeat(&mut self, repeat: Repeat, number: u64) {
+    pub(super) fn set_repeat(&mut self, repeat: Repeat, number: u64) {
         self.state.repeats_one = repeat == Repeat::One;
         match repeat {
             Repeat::All if !self.is_looped() => {
@@ -267,6 +290,7 @@ impl Queue {
             Repeat::Off => {
                 // Without a loop, only the cursor says what has been played.
                 self.state.laps = None;
+                self.state.left_in_loop = None;
                 for id in std::mem::take(&mut self.state.spent) {
                     let is_ahead =
                         self.main.key(id) > Some(cursor_key(&self.main, self.state.cursor));
@@ -279,7 +303,7 @@ impl Queue {
         }
     }
 
-    fn cue(&mut self, id: EntryId, frame: u64) {
+    pub(super) fn cue(&mut self, id: EntryId, frame: u64) {
         if self.get(id).is_some() {
             self.state.spent.remove(&id);
             *self.list_of(id).1 = Cursor::At(id, frame);

@@ -12,13 +12,15 @@ use std::num::NonZeroU16;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
+use super::intent::Intent;
 use lanradio_wire::apart::BEGINNING_FRAMES;
 use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::block::BLOCK_FRAMES;
 use lanradio_wire::control::MAX_TEXT_BYTES;
+use lanradio_wire::frames::Frames;
 use lanradio_wire::{NodeId, TrackId, clip};
 
 /// The longest song, in frames: more than two years.
@@ -32,57 +34,7 @@ pub const MAX_FRAMES: u64 = 1 << 32;
 pub struct EntryId(#[cbor(with = "minicbor::bytes")] pub [u8; 16]);
 
 impl EntryId {
-    /// Bytes 8 to 11 of a wish's id, which are followed by the guest's tag. The mark is part of the id because nothing else is preserved by
-    /// every release and every stored queue.
-    const WISH: [u8; 4] = *b"wish";
-
-    /// Bytes 8 to 11 of a sweep mark's id.
-    const SWEEP: [u8; 4] = *b"swep";
-
-    /// Bytes 8 to 11 of a last mark's id.
-    const LAST: [u8; 4] = *b"last";
-
-    /// An id that belongs to no song. Its tombstone precedes those of a `clear` or a replaced list, so that a merge can distinguish them
-    /// from single removals.
-    pub fn sweep_mark(random: u64) -> EntryId {
-        let mut id = (u128::from(random) << 64).to_be_bytes();
-        id[8..12].copy_from_slice(&EntryId::SWEEP);
-        EntryId(id)
-    }
-
-    /// Whether it is a [sweep mark](EntryId::sweep_mark).
-    pub fn is_sweep_mark(self) -> bool {
-        self == EntryId::sweep_mark((u128::from_be_bytes(self.0) >> 64) as u64)
-    }
-
-    /// An id that belongs to no song. Its tombstone says that a `clear` has left this song as the last one.
-    pub fn last_mark(self) -> EntryId {
-        let bits = u128::from_be_bytes(self.0);
-        let mut id = ((bits ^ (bits >> 64)) << 64).to_be_bytes();
-        id[8..12].copy_from_slice(&EntryId::LAST);
-        EntryId(id)
-    }
-
-    /// An id that belongs to no song. Its tombstone says that a `clear` has left this song in the loop that operation `since` began.
-    pub fn last_lap_mark(self, since: u64) -> EntryId {
-        let mut mark = self.last_mark();
-        mark.0[12..].copy_from_slice(&(since as u32).to_be_bytes());
-        mark
-    }
-
-    /// This id, marked as the wish of the guest with this tag, or of the staff if the tag is 0.
-    pub fn wished_by(mut self, guest: u32) -> EntryId {
-        self.0[8..12].copy_from_slice(&EntryId::WISH);
-        self.0[12..].copy_from_slice(&guest.to_be_bytes());
-        self
-    }
-
-    /// The tag of the guest who has wished for the song, if it is a wish.
-    pub fn wisher(self) -> Option<u32> {
-        (self.0[8..12] == EntryId::WISH).then_some(u128::from_be_bytes(self.0) as u32)
-    }
-
-    /// The id under which an undo adds the song again. The id of a wish keeps its mark.
+    /// The id under which an undo adds the song again. Its second half stays the same.
     pub fn restored(self) -> EntryId {
         EntryId((u128::from_be_bytes(self.0).wrapping_add(1 << 64)).to_be_bytes())
     }
@@ -166,7 +118,7 @@ pub enum Turn {
 }
 
 /// What users see of a song.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Label {
     /// The title, or the file's name.
     #[n(0)]
@@ -255,6 +207,10 @@ pub struct Packets {
 }
 
 impl Packets {
+    /// The encoder of packets that an undo has brought back. The real one has forgotten them, so they are copied like those of a node that
+    /// has left.
+    pub const NO_ENCODER: NodeId = NodeId(0);
+
     /// An encoding that has just begun.
     pub fn begun_by(encoder: NodeId) -> Packets {
         Packets {
@@ -282,7 +238,7 @@ pub enum Loss {
 }
 
 /// A song in the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Entry {
     /// Its place in the queue.
     #[n(0)]
@@ -317,6 +273,9 @@ pub struct Entry {
     /// The number of the operation that added it.
     #[n(10)]
     pub added: u64,
+    /// What it was added for.
+    #[n(11)]
+    pub intent: Intent,
 }
 
 impl Entry {
@@ -334,6 +293,7 @@ impl Entry {
             is_missing: false,
             loss: None,
             added: 0,
+            intent: Intent::default(),
         }
     }
 
@@ -388,6 +348,14 @@ impl Entry {
     /// Whether it is encoded to its end, and none of its frames is lost.
     pub fn is_whole(&self) -> bool {
         self.finished().is_some() && !matches!(self.loss, Some(Loss::From(_)))
+    }
+
+    /// Whether `frames` has all of its finished encoding, with the joints.
+    pub fn is_held_by(&self, frames: &dyn Frames) -> bool {
+        let is_held = |(asset, length): (Asset, Option<u64>)| {
+            length.is_some_and(|length| asset.held_from(0, frames) >= length)
+        };
+        self.is_whole() && self.assets().all(is_held)
     }
 
     /// Whether `node` has produced the current packets.
@@ -490,23 +458,6 @@ impl<'b, C> Decode<'b, C> for SharedEntry {
             Ok(entry.into())
         } else {
             Err(decode::Error::message("entry out of range"))
-        }
-    }
-}
-
-impl Serialize for SharedEntry {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Entry::serialize(self, serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for SharedEntry {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<SharedEntry, D::Error> {
-        let entry = Entry::deserialize(deserializer)?;
-        if entry.is_valid() {
-            Ok(entry.into())
-        } else {
-            Err(serde::de::Error::custom("entry out of range"))
         }
     }
 }

@@ -202,7 +202,7 @@ impl EntryList {
         if entry.encoding != entry.id.into() {
             self.renamed.insert(entry.encoding, key);
         }
-        if entry.id.wisher().is_some() {
+        if entry.intent.wisher.is_some() {
             self.wishes.insert(key);
         }
         if entry.is_pick() {

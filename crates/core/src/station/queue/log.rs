@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use minicbor::{Decode, Encode};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::op::Op;
 
@@ -16,7 +16,7 @@ const MAX_OPS: usize = 2_048;
 const MAX_WEIGHT: usize = 32_768;
 
 /// Identifies the state of a queue by its last operation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Encode, Decode)]
 pub struct Stamp {
     /// A random number that a leader draws for its term. It is 0 for a queue that no leader has numbered.
     #[n(0)]

@@ -3,7 +3,7 @@
 //! This happens when a partition heals, and when a new leader lacks the last operations of the old one. Comparing states instead of
 //! logs lets any node that holds an edit rescue it, wherever it got the edit from, and makes it harmless for several nodes to do so.
 
-use super::{Entry, EntryId, Place, Queue, SharedEntry, Turn};
+use super::{Cause, Entry, EntryId, Place, Queue, SharedEntry, Turn};
 
 impl Queue {
     /// The entries of this queue that `other` has never had, each with its place. `is_on_air` names those that have been scheduled and are
@@ -50,16 +50,23 @@ impl Queue {
         additions
     }
 
-    /// Whether this queue was cleared or replaced, and `other` has not seen that.
-    pub fn was_swept_without(&self, other: &Queue) -> bool {
-        self.removed()
-            .any(|id| id.is_sweep_mark() && !other.knows(id))
+    /// Takes the songs out of `additions` that were meant to replace this queue, if `other` has not seen that happen.
+    pub fn drop_replacements(&self, additions: &mut Vec<(SharedEntry, Place)>, other: &Queue) {
+        let is_seen = |id| other.state.sweeps.iter().any(|sweep| sweep.id == id);
+        let sweeps = self.state.sweeps.iter().rev();
+        for sweep in sweeps.take_while(|sweep| !is_seen(sweep.id)) {
+            additions.retain(|(entry, _)| {
+                !entry.is_looped_pick()
+                    && entry.added != sweep.operation
+                    && entry.intent.request != Some(sweep.id)
+            });
+        }
     }
 
-    /// The entries that were removed from this queue, as opposed to played.
-    pub fn removed(&self) -> impl Iterator<Item = EntryId> {
-        let removed = self.tombstones().filter(|tombstone| tombstone.was_removed);
-        removed.map(|tombstone| tombstone.id)
+    /// The entries that have left this queue for this cause, oldest first.
+    pub fn dropped(&self, cause: Cause) -> impl Iterator<Item = EntryId> {
+        let dropped = self.tombstones().filter(move |gone| gone.cause == cause);
+        dropped.map(|gone| gone.id)
     }
 }
 

@@ -1,51 +1,45 @@
 //! The queue: the songs in play order, and the cursor that says which is scheduled next.
 //!
 //! [`Queue::apply`] is the only way to change it. The leader applies each [`Op`] first, and the followers then apply the same operations
-//! in the same order. Apart from shuffling, clearing and evicting, an operation takes logarithmic time.
+//! in the same order. An operation takes logarithmic time, unless it concerns the whole list, like a shuffle or a `clear`.
 //!
 //! The fallback is a second list with a cursor of its own, and always loops. A song that plays once within a loop is called a *one-off*.
 
 mod apply;
+mod edits;
 mod entry;
-mod idle;
-mod interlude;
+mod history;
+mod intent;
 mod list;
 mod log;
 mod merge;
 mod op;
 mod order;
 mod proposal;
-mod removal;
-mod replacement;
-mod shuffled;
 mod snapshot;
+mod state;
 #[cfg(test)]
 mod tests;
 mod tombstones;
-
-use std::collections::{BTreeSet, VecDeque};
-
-use minicbor::{Decode, Encode};
-use serde::{Deserialize, Serialize};
+mod undo;
 
 pub use entry::{
     Entry, EntryId, Finished, Label, ListId, Loss, MAX_FRAMES, Packets, SharedEntry, SourceId, Turn,
 };
-pub use idle::{idle_pause_number, idle_resume_number, is_idle_number};
+pub use history::{Edit, EditKind, History, Playback, Removed};
+pub use intent::{Intent, RequestSeeds};
 use lanradio_wire::command::{Outcome, Repeat};
 use lanradio_wire::{NodeId, TrackId};
 use list::EntryList;
 use log::Log;
 pub use log::Stamp;
-pub use op::{Op, Place, Presence, RequestId};
+pub use op::{Op, Place, Presence, Replacement, RequestId, Undo};
 pub use order::{Unavailable, UnavailableCounts};
 pub use proposal::{MAX_PROPOSED, Proposal, ProposalError};
-pub use removal::{FormerQueue, Removal, Run};
-pub use replacement::{Replacement, RequestSeeds};
-pub use shuffled::Shuffled;
 pub use snapshot::{Item, Snapshot};
-pub use tombstones::Tombstone;
+pub use state::{Cursor, Laps, Pause, State, Sweep, Undone};
 use tombstones::Tombstones;
+pub use tombstones::{Cause, Tombstone};
 
 /// The most entries in a queue, including the fallback.
 pub const MAX_ENTRIES: usize = 100_000;
@@ -62,94 +56,9 @@ pub struct Queue {
     main: EntryList,
     fallback: EntryList,
     tombstones: Tombstones,
+    history: History,
     state: State,
     log: Log,
-}
-
-/// The next position to be scheduled in a list.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
-#[cbor(flat)]
-pub enum Cursor {
-    /// The first entry.
-    #[default]
-    #[n(0)]
-    Start,
-    /// Whatever follows this entry, which was the last to be scheduled.
-    #[n(1)]
-    After(#[n(0)] EntryId),
-    /// This frame of this entry: a user has chosen it, or it was paused or interrupted there.
-    #[n(2)]
-    At(#[n(0)] EntryId, #[n(1)] u64),
-}
-
-impl Cursor {
-    /// The entry and frame that it is at, if that entry was chosen, paused or interrupted.
-    pub fn cued(self) -> Option<(EntryId, u64)> {
-        match self {
-            Cursor::At(id, frame) => Some((id, frame)),
-            _ => None,
-        }
-    }
-
-    /// The entry that it refers to.
-    pub fn entry(self) -> Option<EntryId> {
-        match self {
-            Cursor::Start => None,
-            Cursor::After(id) | Cursor::At(id, _) => Some(id),
-        }
-    }
-}
-
-/// Everything in a queue other than its entries and tombstones.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
-pub struct State {
-    /// The cursor of the queue proper.
-    #[n(0)]
-    pub cursor: Cursor,
-    /// The cursor of the fallback.
-    #[n(1)]
-    pub fallback_cursor: Cursor,
-    /// No music plays until somebody resumes.
-    #[n(2)]
-    pub is_paused: bool,
-    /// The entry at the cursor repeats.
-    #[n(3)]
-    pub repeats_one: bool,
-    /// Set while the queue is a loop.
-    #[n(4)]
-    pub laps: Option<Laps>,
-    /// The one-offs that have had their turn.
-    #[n(5)]
-    pub spent: BTreeSet<EntryId>,
-    /// The one-off that was added last, so that the next one need not search for its place.
-    #[n(6)]
-    pub last_one_off: Option<EntryId>,
-    /// The nodes that will add more entries.
-    #[n(7)]
-    pub adding: BTreeSet<NodeId>,
-    /// The nodes whose lists were cleared before they had added everything. One that is gone stays, because it may be restarted.
-    #[n(8)]
-    pub cleared: BTreeSet<NodeId>,
-    /// The owners that are gone and have left entries without packets.
-    #[n(9)]
-    pub gone: BTreeSet<NodeId>,
-    /// The latest commands with their outcomes, oldest first.
-    #[n(10)]
-    pub commands: VecDeque<(u64, Outcome)>,
-    /// The number of the latest proposal of each node that made one recently, oldest first.
-    #[n(11)]
-    pub proposals: VecDeque<(NodeId, u64)>,
-}
-
-/// Defines which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus changes no entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
-pub struct Laps {
-    /// The operation that started the loop. [`Turn::Looped`] entries repeat if they were added by it or later.
-    #[n(0)]
-    pub since: u64,
-    /// Whether entries that were added before `since` repeat too, whatever their turn.
-    #[n(1)]
-    pub includes_earlier: bool,
 }
 
 impl Queue {
@@ -168,6 +77,16 @@ impl Queue {
         &self.state
     }
 
+    /// The edits that can be undone.
+    pub fn history(&self) -> &History {
+        &self.history
+    }
+
+    /// Gives the queue of a new station the history of an earlier one.
+    pub fn inherit(&mut self, history: History) {
+        self.history = history;
+    }
+
     /// The number of entries, including the fallback.
     pub fn len(&self) -> usize {
         self.main.len() + self.fallback.len()
@@ -176,6 +95,11 @@ impl Queue {
     /// Whether there is no entry at all.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// Whether it takes no more entries.
+    pub fn is_full(&self) -> bool {
+        self.len() >= MAX_ENTRIES
     }
 
     /// The entries in their order, including those that were played, but without the fallback.
@@ -232,17 +156,40 @@ impl Queue {
 
     /// Whether this entry is in the queue, or is remembered as gone.
     pub fn knows(&self, id: EntryId) -> bool {
-        self.get(id).is_some() || self.tombstones.contains(id)
+        self.get(id).is_some() || self.tombstones.cause(id).is_some()
     }
 
     /// Whether this entry is remembered as gone.
     pub fn has_dropped(&self, id: EntryId) -> bool {
-        self.tombstones.contains(id)
+        self.tombstones.cause(id).is_some()
+    }
+
+    /// Why this entry has left the queue, if it has.
+    pub fn cause(&self, id: EntryId) -> Option<Cause> {
+        self.tombstones.cause(id)
+    }
+
+    /// Whether users have cleared or replaced songs of this list, and have not undone that. It may look through all tombstones.
+    pub fn has_swept_list(&self, list: ListId) -> bool {
+        self.tombstones().rev().any(|gone| {
+            gone.list == Some(list) && gone.cause == Cause::Swept && !self.knows(gone.id.restored())
+        })
+    }
+
+    /// Whether a song was added in a random order, or has been shuffled since.
+    pub fn is_shuffled(&self, entry: &Entry) -> bool {
+        entry.intent.is_shuffled
+            || entry.added < self.state.shuffled_at && entry.turn != Turn::Fallback
     }
 
     /// Whether the music is paused.
     pub fn is_paused(&self) -> bool {
-        self.state.is_paused
+        self.state.pause.is_some()
+    }
+
+    /// Whether a user has paused the music, as opposed to a pause for want of listeners.
+    pub fn is_paused_by_user(&self) -> bool {
+        self.state.pause == Some(Pause::User)
     }
 
     /// Whether the queue starts again after its last entry.

@@ -62,7 +62,7 @@ impl Queue {
             .filter(|entry| !self.has_had_last_lap(entry.id))
     }
 
-    /// Like [`Queue::playable`], but with the song that a `clear` has left. Operations use this, since every release must apply them alike.
+    /// Like [`Queue::playable`], but with the song that a `clear` has left.
     pub(super) fn available(&self) -> impl Iterator<Item = &SharedEntry> {
         self.select(&self.main, self.ahead(), |_| true)
     }
@@ -107,30 +107,22 @@ impl Queue {
             .chain(fallback.flat_map(|(first, end)| self.fallback.range(first..end)))
     }
 
-    /// Whether the song at the cursor is the one that a `clear` has left, and no other is upcoming.
-    pub fn is_left_by_clear(&self) -> bool {
-        self.state.cursor.entry().is_some_and(|song| {
-            self.has_dropped(song.last_mark()) && self.upcoming().all(|entry| entry.id == song)
-        })
-    }
-
     /// Whether a `clear` has left this song in the present loop.
-    pub fn has_last_lap_mark(&self, id: EntryId) -> bool {
-        let laps = self.state.laps;
-        laps.is_some_and(|laps| self.has_dropped(id.last_lap_mark(laps.since)))
+    pub fn is_left_in_loop(&self, id: EntryId) -> bool {
+        self.state.left_in_loop == Some(id)
     }
 
     /// Whether this is a loop that will end, because it has no song to repeat other than the one that a `clear` has left.
     pub fn is_last_lap(&self) -> bool {
         let is_left = |[first, last]: [&SharedEntry; 2]| {
-            first.id == last.id && self.has_last_lap_mark(first.id)
+            first.id == last.id && self.is_left_in_loop(first.id)
         };
         self.repeat() == Repeat::All && self.lap_ends().is_none_or(is_left)
     }
 
     /// Whether a `clear` has left this song alone in a loop, and it has been scheduled. It repeats again once the loop has other songs.
     pub fn has_had_last_lap(&self, id: EntryId) -> bool {
-        self.has_last_lap_mark(id)
+        self.is_left_in_loop(id)
             && self.main.key(id) < Some(start(&self.main, self.state.cursor))
             && self.is_last_lap()
     }
@@ -282,7 +274,7 @@ impl Queue {
                 })
         };
         self.state.adding.is_subset(&self.state.cleared)
-            && !self.state.is_paused
+            && !self.is_paused()
             && self.next().is_none()
             && self.next_fallback().is_none()
             && !awaits_files()
@@ -312,7 +304,7 @@ impl Queue {
             .unwrap_or(from)
     }
 
-    fn select<'a>(
+    pub(super) fn select<'a>(
         &'a self,
         list: &'a EntryList,
         ranges: [Keys; 2],

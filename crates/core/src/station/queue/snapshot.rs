@@ -5,18 +5,18 @@
 use std::collections::BTreeSet;
 
 use minicbor::{Decode, Encode};
-use serde::{Deserialize, Serialize};
 
+use super::history::{Edit, History, MAX_EDITS, Removed};
 use super::list::EntryList;
 use super::log::Log;
 use super::order::cursor_key;
 use super::{
-    Entry, EntryId, MAX_ENTRIES, MAX_PLAYED, Op, Presence, Queue, SharedEntry, Stamp, State,
+    Entry, EntryId, MAX_ENTRIES, MAX_PLAYED, Op, Pause, Presence, Queue, SharedEntry, Stamp, State,
     Tombstone, Turn,
 };
 
 /// One element of a snapshot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(flat)]
 pub enum Item {
     /// The next entry of the queue or of the fallback.
@@ -28,6 +28,12 @@ pub enum Item {
     /// The next tombstone.
     #[n(2)]
     Gone(#[n(0)] Tombstone),
+    /// The next edit of the history.
+    #[n(3)]
+    Edit(#[n(0)] Box<Edit>),
+    /// The next song of that edit.
+    #[n(4)]
+    Removed(#[n(0)] Box<Removed>),
 }
 
 /// A queue as a flat list. It shares its entries with the queue.
@@ -37,13 +43,13 @@ pub struct Snapshot {
     pub stamp: Stamp,
     /// Everything but the items.
     pub state: State,
-    /// The entries and tombstones.
+    /// The entries, the tombstones and the history.
     pub items: Vec<Item>,
 }
 
 impl Snapshot {
-    /// The maximum number of items: a full queue, and as many tombstones.
-    pub const MAX_ITEMS: usize = 2 * MAX_ENTRIES;
+    /// The maximum number of items: a full queue, as many tombstones, and a full history.
+    pub const MAX_ITEMS: usize = 3 * MAX_ENTRIES + MAX_EDITS;
 }
 
 impl Queue {
@@ -56,11 +62,16 @@ impl Queue {
             .and_then(|entry| self.main.key(entry.id));
         let first = first.unwrap_or(0);
         let entries = self.main.range(first..).chain(self.fallback_entries());
+        let history = self.history.iter().flat_map(|(edit, songs)| {
+            let songs = songs.iter().map(|song| Item::Removed(song.clone().into()));
+            [Item::Edit(Box::new(*edit))].into_iter().chain(songs)
+        });
         let items = entries
             .cloned()
             .map(Item::Entry)
             .chain(self.main.range(..first).cloned().map(Item::Front))
-            .chain(self.tombstones().copied().map(Item::Gone));
+            .chain(self.tombstones().copied().map(Item::Gone))
+            .chain(history);
         Snapshot {
             stamp: self.stamp(),
             state: self.state.clone(),
@@ -81,6 +92,8 @@ impl Queue {
         for item in snapshot.items {
             match item {
                 Item::Gone(tombstone) => queue.tombstones.push(tombstone),
+                Item::Edit(edit) => queue.history.push(*edit),
+                Item::Removed(song) => queue.history.extend([*song]),
                 _ if front.len() + main.len() + fallback.len() >= MAX_ENTRIES => {}
                 Item::Entry(entry) | Item::Front(entry) if entry.turn == Turn::Fallback => {
                     fallback.push(entry);
@@ -112,6 +125,7 @@ impl Queue {
         for (id, frame) in cues.iter().rev() {
             self.apply(0, Op::Cue(*id, *frame));
         }
+        self.apply(0, Op::Dismiss);
         for entry in self.encoded().cloned().collect::<Vec<_>>() {
             let entry = Entry {
                 packets: None,
@@ -124,12 +138,12 @@ impl Queue {
         for owner in owners {
             self.apply(0, Op::Owner(owner, Presence::Gone));
         }
-        self.state.is_paused = is_paused;
-        let pause = self.idle_pause();
-        self.state
-            .commands
-            .retain(|(number, _)| Some(*number) == pause);
+        self.state.pause = is_paused.then(|| self.state.pause.unwrap_or(Pause::User));
+        self.state.commands.clear();
         self.state.proposals.clear();
+        self.state.undone.clear();
+        // Nobody knows how old its edits are.
+        self.history = History::default();
         self.log = Log::starting_at(Stamp { author: 0, number });
     }
 

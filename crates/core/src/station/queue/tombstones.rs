@@ -2,16 +2,15 @@
 //!
 //! They distinguish "removed" from "never added", which both a merge after a partition and a restarted sender need to do.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use minicbor::{Decode, Encode};
-use serde::{Deserialize, Serialize};
 
 use super::MAX_ENTRIES;
 use super::entry::{Entry, EntryId, ListId, SourceId, Turn};
 
 /// An entry that has left the queue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Tombstone {
     /// Its id.
     #[n(0)]
@@ -25,20 +24,35 @@ pub struct Tombstone {
     /// How often it was to play.
     #[n(3)]
     pub turn: Turn,
-    /// True if it was removed, and false if it was played.
+    /// Why it has left.
     #[n(4)]
-    pub was_removed: bool,
+    pub cause: Cause,
+}
+
+/// Why an entry has left the queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Cause {
+    /// It was played.
+    #[n(0)]
+    Played,
+    /// It was removed on its own.
+    #[n(1)]
+    Removed,
+    /// It was removed in a [`Sweep`](super::Sweep).
+    #[n(2)]
+    Swept,
 }
 
 impl Tombstone {
     /// The tombstone of `entry`.
-    pub fn of(entry: &Entry, was_removed: bool) -> Tombstone {
+    pub fn of(entry: &Entry, cause: Cause) -> Tombstone {
         Tombstone {
             id: entry.id,
             list: entry.list,
             source: entry.source,
             turn: entry.turn,
-            was_removed,
+            cause,
         }
     }
 
@@ -49,7 +63,7 @@ impl Tombstone {
             list: None,
             source: None,
             turn: Turn::Once,
-            was_removed: true,
+            cause: Cause::Removed,
         }
     }
 }
@@ -58,24 +72,25 @@ impl Tombstone {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tombstones {
     oldest_first: VecDeque<Tombstone>,
-    ids: BTreeSet<EntryId>,
+    causes: BTreeMap<EntryId, Cause>,
 }
 
 impl Tombstones {
     pub(super) fn push(&mut self, tombstone: Tombstone) {
-        if !self.ids.insert(tombstone.id) {
+        if self.causes.contains_key(&tombstone.id) {
             return;
         }
+        self.causes.insert(tombstone.id, tombstone.cause);
         if self.oldest_first.len() == MAX_ENTRIES
             && let Some(oldest) = self.oldest_first.pop_front()
         {
-            self.ids.remove(&oldest.id);
+            self.causes.remove(&oldest.id);
         }
         self.oldest_first.push_back(tombstone);
     }
 
-    pub(super) fn contains(&self, id: EntryId) -> bool {
-        self.ids.contains(&id)
+    pub(super) fn cause(&self, id: EntryId) -> Option<Cause> {
+        self.causes.get(&id).copied()
     }
 
     pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = &Tombstone> {

@@ -14,7 +14,7 @@
 //! * `encodings`: the songs that are encoded here, and which one is next
 //! * `lending`: the songs that come from this node's disk
 //! * `partial`: encodings that begin in the middle of a song
-//! * `picks`: adopting picks, and restoring removed songs
+//! * `picks`: adopting picks
 //! * `proposing`: the next proposal
 //! * `rescuing`: the edits that only a displaced or stored queue has
 //! * `resuming`: recognising the songs of this sender's previous run
@@ -33,7 +33,7 @@ mod station_state;
 use std::collections::{BTreeSet, VecDeque};
 
 use super::plan::{Origin, Plan};
-use super::queue::{Entry, EntryId, Label, ListId, Place, SharedEntry, SourceId, Turn};
+use super::queue::{Entry, EntryId, Intent, Label, ListId, Place, SharedEntry, SourceId, Turn};
 use super::random::Random;
 pub use encodings::{EncoderEvent, Job};
 use lanradio_wire::time::Instant;
@@ -63,6 +63,8 @@ pub struct NewSong {
     pub place: Place,
     /// What users see.
     pub label: Label,
+    /// What it is added for.
+    pub intent: Intent,
 }
 
 /// What the supplier's node has to report.
@@ -112,6 +114,7 @@ impl Supplier {
         let entry = Entry {
             list: song.is_listed.then_some(self.list.id()),
             source: song.source,
+            intent: song.intent,
             ..Entry::new(song.id, self.me, song.turn, &song.label)
         };
         self.station.is_active = true;
@@ -166,6 +169,11 @@ impl Supplier {
     /// Whether it has brought songs to this station, and so has to follow the queue.
     pub fn is_active(&self) -> bool {
         self.station.is_active
+    }
+
+    /// Whether users have cleared or replaced the list that this node was started with, and have not undone that.
+    pub fn is_list_swept(&self, plan: &Plan) -> bool {
+        self.list.was_swept() || plan.queue().has_swept_list(self.list.id())
     }
 
     /// Whether it holds rescued edits that the queue does not show yet.
@@ -249,6 +257,9 @@ impl Supplier {
         let ended = std::mem::replace(&mut self.station, StationState::new(now));
         let mut songs = ended.into_unheard(self.me, plan, position);
         songs.append(&mut self.undecided);
+        if plan.queue().has_swept_list(self.list.id()) {
+            self.list.set_swept();
+        }
         if plan.queue().state().cleared.contains(&self.me) {
             self.list.clear();
             songs.retain(|(entry, _)| entry.list.is_none());

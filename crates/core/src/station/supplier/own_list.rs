@@ -9,6 +9,8 @@ pub(super) struct OwnList {
     state: State,
     /// Its songs are to replace those of senders that are gone.
     replaces_others: bool,
+    /// Users have cleared or replaced it in a station that has ended.
+    was_swept: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +29,7 @@ impl OwnList {
             id,
             state: State::Complete,
             replaces_others: false,
+            was_swept: false,
         };
         list.set_growing(is_growing);
         list
@@ -63,6 +66,14 @@ impl OwnList {
     /// Ends the list for good.
     pub(super) fn clear(&mut self) {
         self.state = State::Cleared;
+    }
+
+    pub(super) fn was_swept(&self) -> bool {
+        self.was_swept
+    }
+
+    pub(super) fn set_swept(&mut self) {
+        self.was_swept = true;
     }
 
     pub(super) fn replaces_others(&self) -> bool {

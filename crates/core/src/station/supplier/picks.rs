@@ -1,13 +1,11 @@
-//! Songs that change hands: the picks of owners that are gone, and songs that an undo brings back.
+//! Adoption of the picks of owners that are gone.
 //!
 //! A pick names its file only by its source, which any node can look up in the site's library. Its owner is therefore replaceable.
-
-use std::collections::VecDeque;
 
 use super::Supplier;
 use super::proposing::Situation;
 use super::resuming::adopted;
-use crate::station::queue::{Entry, EntryId, MAX_PROPOSED, Place, SharedEntry};
+use crate::station::queue::{Entry, EntryId, MAX_PROPOSED, SharedEntry};
 
 impl Supplier {
     /// Offers to take over a pick whose owner is gone. The offer is made once. Unless the pick `keeps_packets`, it is encoded afresh.
@@ -21,28 +19,6 @@ impl Supplier {
     /// Whether another pick can be adopted or marked as missing without piling up here.
     pub fn has_room_for_updates(&self) -> bool {
         self.station.orphans.len() + self.station.resets.len() < MAX_PROPOSED
-    }
-
-    /// Adds an entry that was removed, for any owner. If it has packets, this node must own it and hold them.
-    pub fn restore(&mut self, entry: Entry, place: Place) {
-        let entry = SharedEntry::from(entry);
-        if entry.packets.is_some() {
-            self.keep_own(entry.clone());
-        }
-        self.station.is_active |= entry.owner == self.me;
-        // Its place may be next to a pick that has just been added, which must be proposed first. No earlier run can have had a pick.
-        let undecided = std::mem::take(&mut self.undecided).into_iter();
-        let (picks, others): (VecDeque<_>, _) = undecided.partition(|(song, _)| song.is_pick());
-        self.undecided = others;
-        self.station.additions.extend(picks);
-        self.station.additions.push_back((entry, place));
-        self.station.settled = None;
-    }
-
-    /// Removes these entries, whoever owns them. This does not enter the undo history.
-    pub fn remove_songs(&mut self, ids: impl IntoIterator<Item = EntryId>) {
-        self.station.removals.extend(ids);
-        self.station.settled = None;
     }
 
     /// Makes this node keep a copy of its station's queue, like one that has brought songs. Returns whether that is new.

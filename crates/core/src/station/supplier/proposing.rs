@@ -68,8 +68,15 @@ impl Supplier {
         if self.station.repeat_at.is_some() {
             return None;
         }
-        let mut ops = self.updates(situation);
-        let room = (MAX_PROPOSED - ops.len()).min(plan.room());
+        // A replacement makes its own room, and has the proposal to itself so that as much of it as possible takes effect at once.
+        let (mut ops, room) = match self.station.additions.front() {
+            Some((_, Place::Instead { .. })) => (Vec::new(), MAX_PROPOSED),
+            _ => {
+                let ops = self.updates(situation);
+                let room = (MAX_PROPOSED - ops.len()).min(plan.room());
+                (ops, room)
+            }
+        };
         let added = self.push_additions(&mut ops, room);
         let is_adding = self.list.is_growing()
             || !self.undecided.is_empty()
@@ -89,9 +96,7 @@ impl Supplier {
         }
         self.proposal_number += 1;
         self.station.repeat_at = (!leads).then_some(now + PROPOSAL_TIMEOUT);
-        // A leader needs no receipt, but followers would take its removals for those of the next command.
-        let removes = ops.iter().any(|op| matches!(op, Op::Remove(_)));
-        let number = (!leads || removes).then_some(self.proposal_number);
+        let number = (!leads).then_some(self.proposal_number);
         Some(Proposal {
             node: self.me,
             number,
@@ -110,7 +115,10 @@ impl Supplier {
     /// Drops the records that the queue has caught up with.
     fn forget_done(&mut self, Situation { plan, .. }: Situation<'_>) {
         let queue = plan.queue();
-        let is_added = |(entry, _): &(SharedEntry, Place)| queue.knows(entry.id);
+        let is_added = |(entry, place): &(SharedEntry, Place)| match *place {
+            Place::Instead { command, .. } => queue.receipt(RequestId::Command(command)).is_some(),
+            _ => queue.knows(entry.id),
+        };
         while self.station.additions.front().is_some_and(is_added) {
             self.station.additions.pop_front();
         }
@@ -203,7 +211,10 @@ impl Supplier {
     /// Appends up to `room` of the waiting entries, and returns how many.
     fn push_additions(&self, ops: &mut Vec<Op>, room: usize) -> usize {
         let mut last: Option<(EntryId, Place)> = None;
-        for (entry, place) in self.station.additions.iter().take(room) {
+        for (at, (entry, place)) in self.station.additions.iter().enumerate().take(room) {
+            if at > 0 && matches!(place, Place::Instead { .. }) {
+                return at;
+            }
             let entry = match self.encodings.get(entry.id) {
                 Some(own) => Entry {
                     list: entry.list,
@@ -219,7 +230,7 @@ impl Supplier {
             };
             // Several songs that are each to play next end up in the reverse order, so those are not batched.
             let continues = last.is_some_and(|(id, same)| {
-                *place == Place::After(id)
+                [Place::After(id), Place::Continuing(id)].contains(place)
                     || *place == same && matches!(same, Place::End | Place::Before(_))
             });
             last = Some((entry.id, *place));

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::Supplier;
 use super::proposing::Situation;
 use crate::station::plan::Plan;
-use crate::station::queue::{EntryId, Place, SharedEntry, Turn};
+use crate::station::queue::{Cause, EntryId, Place, SharedEntry, Turn};
 use crate::station::replication::Displaced;
 
 /// How many of the added songs are checked for one that can play.
@@ -26,11 +26,9 @@ impl Supplier {
     pub fn rescue(&mut self, displaced: &Displaced, plan: &Plan) {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
-        if old.was_swept_without(new) {
-            additions.retain(|(entry, _)| !entry.is_looped_pick());
-        }
+        old.drop_replacements(&mut additions, new);
         self.rescue_additions(additions);
-        self.rescue_removals(old.removed(), plan);
+        self.rescue_removals(old.dropped(Cause::Removed), plan);
         let own = old
             .entries()
             .chain(old.fallback_entries())
@@ -57,13 +55,10 @@ impl Supplier {
     }
 
     /// Proposes the removals that the queue lacks, even of entries that it does not know: a node that missed a removal may yet add them.
-    /// `removed` is in the order of removal, and is used only up to the first sweep mark that the queue has not seen.
     pub fn rescue_removals(&mut self, removed: impl IntoIterator<Item = EntryId>, plan: &Plan) {
         let is_missing = |id: &EntryId| !plan.queue().has_dropped(*id);
         let missing = removed.into_iter().filter(is_missing);
-        self.station
-            .removals
-            .extend(missing.take_while(|id| !id.is_sweep_mark()));
+        self.station.removals.extend(missing);
         self.station.settled = None;
     }
 

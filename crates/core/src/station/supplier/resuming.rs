@@ -268,6 +268,7 @@ impl Supplier {
         let entry = Entry {
             list: song.list,
             source: song.source,
+            intent: song.intent,
             ..Entry::new(id, self.me, song.turn, &song.label)
         };
         self.station.additions.push_back((entry.into(), Place::End));

@@ -195,7 +195,7 @@ impl Model<'_> {
         let songs: Vec<EntryId> = self.queue().entries().map(|entry| entry.id).collect();
         let current = self.node(self.leader()).current_song();
         let current = current.and_then(|(song, _)| song.song());
-        let is_left = |song: &EntryId| self.queue().has_last_lap_mark(*song);
+        let is_left = |song: &EntryId| self.queue().is_left_in_loop(*song);
         Reference {
             left: songs.iter().copied().filter(is_left).collect(),
             current: current.filter(|song| songs.contains(song)),

@@ -148,6 +148,7 @@ impl Pair {
             }
             let (node, id) = (&mut sender.engine, EntryId(track.0));
             node.add_song(&NewSong {
+                intent: Default::default(),
                 id,
                 source: None,
                 is_listed: true,

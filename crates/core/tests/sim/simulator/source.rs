@@ -118,6 +118,7 @@ impl World {
             turn: Turn::Once,
             place: Place::End,
             label: Label::new(&title, ""),
+            intent: Default::default(),
         }
     }
 
@@ -152,7 +153,8 @@ impl World {
     /// Every host drops the packets that its node has no use for.
     pub(crate) fn drop_unneeded(&mut self) {
         for host in self.hosts.iter_mut().filter(|host| host.up) {
-            if let Some(needed) = host.engine.node().needed_encodings() {
+            if let Some(mut needed) = host.engine.node().needed_encodings() {
+                needed.extend(host.engine.node().removed_encodings());
                 host.shelf.retain(|track| needed.contains(&track));
             }
         }
@@ -195,7 +197,10 @@ impl World {
                 host.source.not_found.push(job.entry);
                 continue;
             }
-            let frames = host.source.files[&job.entry];
+            let files = &host.source.files;
+            let frames = *files
+                .get(&job.entry)
+                .unwrap_or_else(|| &files[&job.entry.before_restore()]);
             let encoding = self.begin(number, job.entry, frames);
             self.hosts[number].source.growing = Some((encoding.unwrap(), frames));
         }

@@ -7,7 +7,7 @@ use super::{Leader, Owed};
 use crate::station::flaws::Flaw;
 use crate::station::node::commands::MAX_WAITING;
 use crate::station::node::{Frames, NodeContext};
-use crate::station::queue::RequestId;
+use crate::station::queue::{Op, RequestId};
 use crate::station::rejections::Rejection;
 use lanradio_wire::command::Command;
 use lanradio_wire::time::Instant;
@@ -79,6 +79,13 @@ impl Leader {
         if ctx.session.plan.seek.is_some() {
             self.with_planner(ctx, frames, |planning| planning.finish_seek());
             ctx.publish();
+        }
+        if ctx.session.plan.queue().state().outgoing.is_some() {
+            self.with_planner(ctx, frames, |planning| planning.finish_replacement());
+            ctx.publish();
+        }
+        if let Some(edit) = ctx.expired_edit() {
+            self.with_planner(ctx, frames, |planning| planning.apply(Op::Expire(edit)));
         }
         if (ctx.session.plan.version(), ctx.session.plan.seek) != before {
             self.send_heartbeat(ctx, None);

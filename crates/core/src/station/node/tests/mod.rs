@@ -203,6 +203,7 @@ impl Bench {
 
     fn list_as(&mut self, n: u8, label: Label) {
         self.node.add_song(&NewSong {
+            intent: Default::default(),
             id: song(n),
             source: None,
             is_listed: true,

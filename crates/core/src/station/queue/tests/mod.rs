@@ -1,5 +1,6 @@
 //! Tests of each operation. `model` compares random sequences of them with a plain list.
 
+mod edits;
 mod model;
 
 use super::*;
@@ -39,6 +40,10 @@ fn encoded(entry: Entry, frames: Option<u64>) -> Entry {
         packets: Some(Box::new(packets)),
         ..entry
     }
+}
+
+fn clear(kept: Option<EntryId>) -> Op {
+    Op::Clear { kept, command: 1 }
 }
 
 impl Queue {
@@ -320,7 +325,7 @@ fn a_cued_song_is_followed_by_those_after_it() {
 fn clearing_keeps_the_played_songs_the_current_one_and_the_fallback() {
     let mut queue = Queue::playing(Turn::Once);
     queue.put(entry(9, ME, Turn::Fallback), Place::End);
-    queue.run(Op::Clear(Some(id(4))));
+    queue.run(clear(Some(id(4))));
     assert_eq!((queue.order(), queue.play(9)), (vec![0, 1, 4], vec![4]));
     assert_eq!(numbers(queue.fallback_entries()), [9]);
 }
@@ -328,9 +333,7 @@ fn clearing_keeps_the_played_songs_the_current_one_and_the_fallback() {
 /// A loop that has been cleared during song 1.
 fn cleared_loop() -> Queue {
     let mut queue = Queue::playing(Turn::Looped);
-    let since = queue.state().laps.unwrap().since;
-    queue.run(Op::Remove(id(1).last_lap_mark(since)));
-    queue.run(Op::Clear(Some(id(1))));
+    queue.run(clear(Some(id(1))));
     queue
 }
 
@@ -362,7 +365,7 @@ fn repeat_that_is_chosen_after_a_clear_is_obeyed() {
 fn clearing_ends_a_list_that_is_being_added_but_not_later_uploads() {
     let mut queue = Queue::of(Turn::Once, 2);
     queue.run(Op::Owner(ME, Presence::Adding));
-    queue.run(Op::Clear(None));
+    queue.run(clear(None));
     queue.put(entry(2, ME, Turn::Once), Place::End);
     queue.put(
         Entry {
@@ -403,7 +406,10 @@ fn a_shuffled_queue_has_each_song_once() {
         (Turn::Looped, &[0, 2, 3, 4, 5]),
     ] {
         let mut queue = Queue::playing(turn);
-        queue.run(Op::Shuffle(3));
+        queue.run(Op::Shuffle {
+            seed: 3,
+            by_user: true,
+        });
         let mut rest = queue.play(5);
         assert!(!rest.starts_with(&[2, 3, 4, 5]));
         rest.sort_unstable();
@@ -430,7 +436,7 @@ fn the_fallback_loops_with_a_cursor_of_its_own() {
 fn entries_tombstones_and_owners_are_bounded() {
     let mut queue = Queue::of(Turn::Once, MAX_ENTRIES as u32 + 5);
     assert_eq!(queue.len(), MAX_ENTRIES);
-    queue.run(Op::Clear(None));
+    queue.run(clear(None));
     queue.put(entry(u32::MAX, ME, Turn::Once), Place::End);
     queue.run(Op::Remove(id(u32::MAX)));
     assert_eq!(queue.tombstones().count(), MAX_ENTRIES);
@@ -466,14 +472,14 @@ fn log_has_operations_only_since_recent_stamps_of_its_own_history() {
     let mut queue = Queue::playing(Turn::Once);
     let fork = queue.stamp();
     let mut other = queue.clone();
-    queue.run(Op::Pause(true));
-    other.apply(AUTHOR + 1, Op::Pause(true));
+    queue.run(Op::Pause(Some(Pause::User)));
+    other.apply(AUTHOR + 1, Op::Pause(Some(Pause::User)));
     let count = |queue: &Queue, stamp| queue.ops_since(stamp).map(Iterator::count);
     assert_eq!(count(&queue, fork), Some(1));
     assert_eq!(count(&queue, queue.stamp()), Some(0));
     assert_eq!(count(&queue, other.stamp()), None);
     for _ in 0..5_000 {
-        queue.run(Op::Pause(false));
+        queue.run(Op::Pause(None));
     }
     assert_eq!(count(&queue, fork), None);
 }
@@ -506,7 +512,9 @@ fn a_merge_finds_the_additions_and_removals_of_the_other_side() {
         ]
     );
     assert_eq!(additions(true)[0], (7, Place::Before(id(2))));
-    let lacking = loser.removed().filter(|id| !winner.has_dropped(*id));
+    let lacking = loser
+        .dropped(Cause::Removed)
+        .filter(|id| !winner.has_dropped(*id));
     assert_eq!(lacking.collect::<Vec<_>>(), [id(3)]);
 }
 
@@ -539,7 +547,7 @@ fn a_proposal_has_only_a_limited_number_of_valid_additions_updates_and_removals(
         (add(MAX_PROPOSED as u32), true),
         (Op::Remove(id(0)), true),
         (add(MAX_PROPOSED as u32 + 1), false),
-        (Op::Clear(None), false),
+        (clear(None), false),
         (Op::Update(long.into()), false),
         (Op::Update(endless.into()), false),
     ] {

@@ -1,5 +1,8 @@
 //! Property tests of the queue.
 
+use std::collections::BTreeSet;
+
+use lanradio_wire::cbor;
 use proptest::prelude::*;
 
 use super::*;
@@ -27,9 +30,9 @@ impl Model {
         let kept = Vec::from_iter(new.clone().filter(|n| !self.removed.contains(n)));
         let at = match place {
             Place::End | Place::Played => None,
-            Place::Next => Some(0),
+            Place::Next | Place::Instead { .. } => Some(0),
             Place::Before(id) => self.position(number(id)),
-            Place::After(id) => self.position(number(id)).map(|at| at + 1),
+            Place::After(id) | Place::Continuing(id) => self.position(number(id)).map(|at| at + 1),
         };
         if place == Place::Played {
             self.played += kept.len();
@@ -92,6 +95,7 @@ fn any_place(random: &mut Random, ids: u32) -> Place {
             Place::Next,
             Place::Before(other),
             Place::After(other),
+            Place::Continuing(other),
             Place::Played,
         ],
     )
@@ -125,7 +129,30 @@ fn any_op(random: &mut Random, ids: u32) -> Op {
         song.encoding = id(pick(random, [a, b, u32::MAX - a])).into();
     }
     let other = pick(random, [None, Some(id(b))]);
-    match random.within(0..=39) {
+    song.intent.request = Some(u64::from(b % 3));
+    song.intent.wisher = pick(random, [None, None, Some(1)]);
+    let command = u64::from(b % 5);
+    match random.within(0..=47) {
+        40 | 41 => Op::Delete {
+            song: id(a),
+            command,
+            joins: other.is_some(),
+        },
+        42 | 43 => Op::Replace(Box::new(Replacement {
+            entries: vec![song.into(), entry(b, owner, turn).into()],
+            command,
+            keeps_wishes: a % 2 == 0,
+            current: other.map(|id| (id, frames)),
+        })),
+        44 if a % 2 == 0 => Op::Dismiss,
+        44 => Op::Expire(command),
+        45..=47 => Op::Undo(Box::new(Undo {
+            edit: command,
+            is_whole: other.is_some(),
+            command: frames,
+            held: BTreeSet::from([id(a)]),
+            owners: BTreeSet::from([owner]),
+        })),
         0..=9 => Op::Add(
             vec![song.into(), entry(b, owner, turn).into()],
             any_place(random, ids),
@@ -133,12 +160,18 @@ fn any_op(random: &mut Random, ids: u32) -> Op {
         10..=13 => Op::Update(song.into()),
         14 => Op::Remove(id(a)),
         15 => Op::Retire(id(a)),
-        16 if a % 4 == 0 => Op::Clear(other),
+        16 if a % 4 == 0 => Op::Clear {
+            kept: other,
+            command,
+        },
         16 if a % 4 == 1 => Op::Evict(owner),
         16..=19 => Op::Move(id(a), other),
-        20 => Op::Shuffle(frames),
+        20 => Op::Shuffle {
+            seed: frames,
+            by_user: other.is_some(),
+        },
         21..=23 => Op::Repeat(pick(random, [Repeat::Off, Repeat::All, Repeat::One])),
-        24 => Op::Pause(other.is_some()),
+        24 => Op::Pause(other.map(|_| Pause::User)),
         25..=27 => Op::Cue(id(a), frames),
         28..=33 => Op::Pass(id(a)),
         34..=35 => Op::Lose(
@@ -230,7 +263,7 @@ proptest! {
                 check_indexes(&queue);
             }
             for logged in queue.ops_since(replica.stamp()).unwrap() {
-                let (author, op) = postcard::from_bytes(&postcard::to_stdvec(logged).unwrap()).unwrap();
+                let (author, op) = cbor::decode(&cbor::encode(logged, Vec::new())).unwrap();
                 replica.apply(author, op);
             }
             prop_assert_eq!(replica.snapshot(), queue.snapshot());

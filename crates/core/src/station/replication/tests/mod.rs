@@ -140,7 +140,7 @@ fn many_operations_come_in_pages_and_too_many_as_a_snapshot() {
     assert_eq!(follower.catch_up(&mut leader), 3);
     assert!(follower.sync.poll_displaced(&follower.plan).is_none());
     for _ in 0..3_000 {
-        leader.plan.apply(1, Op::Pause(false));
+        leader.plan.apply(1, Op::Pause(None));
     }
     assert_eq!(follower.catch_up(&mut leader), 3);
     assert!(follower.sync.poll_displaced(&follower.plan).is_some());
@@ -263,7 +263,7 @@ fn a_follower_that_is_ahead_of_its_new_leader_keeps_its_edits_for_a_merge() {
     assert_eq!(
         displaced
             .queue
-            .removed()
+            .dropped(crate::station::queue::Cause::Removed)
             .filter(|id| !follower.plan.queue().has_dropped(*id))
             .collect::<Vec<_>>(),
         [id(2_000)]

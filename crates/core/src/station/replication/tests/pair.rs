@@ -180,6 +180,7 @@ impl Pair {
         let id = EntryId((u128::from(bits) << 64 | u128::from(!bits)).to_be_bytes());
         let number = bits % 1_000_000;
         self.nodes[node].add_song(&NewSong {
+            intent: Default::default(),
             id,
             source: (node == 0).then_some(SourceId(bits)),
             is_listed: node == 0,

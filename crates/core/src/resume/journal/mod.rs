@@ -3,48 +3,61 @@
 //! A record holds the operations since the previous one, and the position. Records are appended, so the cost of a write does not depend on
 //! the length of the queue. Reading stops at the first record that is incomplete, so a power cut loses only the write that it interrupts.
 
+#[cfg(test)]
+mod tests;
+mod version_1;
+
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::history::Broadcast;
 use super::sections;
-use crate::station::queue::{EntryId, Op, Place, Queue, SharedEntry, Snapshot, Stamp};
+use crate::station::queue::{Cause, EntryId, Op, Place, Queue, SharedEntry, Snapshot, Stamp};
 use lanradio_wire::control::BUFFER_MS;
 use lanradio_wire::site::resume::{Command, Side, Version};
-use lanradio_wire::{FrameIndex, appended};
+use lanradio_wire::{FrameIndex, cbor};
 
 /// A station's play position, and the settings that its founder chose.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Position {
     /// The broadcast that is on air.
+    #[n(0)]
     pub broadcast: Broadcast,
     /// The frame that is on air.
+    #[n(1)]
     pub frame: FrameIndex,
     /// The current song and those scheduled after it, each with the frame at which to resume it.
+    #[n(2)]
     pub cues: Vec<(EntryId, u64)>,
     /// No music plays.
+    #[n(3)]
     pub is_paused: bool,
     /// The station's buffer.
+    #[n(4)]
     pub buffer_ms: u32,
     /// The station's quorum.
+    #[n(5)]
     pub quorum: u16,
-    /// The number of speakers that played it; 0 in files of release 0.1.2, whose records end before this field.
-    #[serde(deserialize_with = "appended")]
+    /// The number of speakers that played it; 0 if that is unknown.
+    #[n(6)]
     pub rooms: u16,
     /// The last command of a user, if its time is known.
-    #[serde(deserialize_with = "appended")]
+    #[n(7)]
     pub command: Option<Command>,
 }
 
 /// One append to the file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct Record {
     /// The state of the queue in the file before this record.
+    #[n(0)]
     pub from: Stamp,
     /// The operations since then, each with its author.
+    #[n(1)]
     pub ops: Vec<(u64, Op)>,
-    /// The position after them. This stays the last field, so that it can grow at its end.
+    /// The position after them.
+    #[n(2)]
     pub position: Position,
 }
 
@@ -81,15 +94,16 @@ pub enum Merge {
 pub fn file_of(snapshot: &Snapshot, position: Position) -> Vec<u8> {
     let mut file = Vec::new();
     let from = snapshot.stamp;
-    sections::push_value(&mut file, &(from, &snapshot.state, &snapshot.items));
+    let queue = (from, &snapshot.state, &snapshot.items);
+    sections::push(&mut file, &cbor::encode(&queue, Vec::new()));
     let ops = Vec::new();
-    sections::push_value(
-        &mut file,
-        &Record {
+    file.extend(
+        Record {
             from,
             ops,
             position,
-        },
+        }
+        .to_bytes(),
     );
     file
 }
@@ -98,7 +112,7 @@ impl Record {
     /// The bytes to append.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        sections::push_value(&mut bytes, self);
+        sections::push(&mut bytes, &cbor::encode(self, Vec::new()));
         bytes
     }
 }
@@ -106,16 +120,32 @@ impl Record {
 impl Saved {
     /// Reads a file. None if its snapshot or its first record is damaged. This takes long for a long queue.
     pub fn parse(mut file: &[u8]) -> Option<Saved> {
-        let (stamp, state, items) = sections::take_value(&mut file)?;
-        let mut queue = Queue::restore(Snapshot {
+        let (stamp, state, items) = cbor::decode(sections::take(&mut file)?)?;
+        let snapshot = Snapshot {
             stamp,
             state,
             items,
-        });
+        };
+        Some(Saved::replay(snapshot, file, |section| cbor::decode(section))?.stranded())
+    }
+
+    /// Like [`Saved::parse`], for a file of version 1, which releases 0.1.2 to 0.1.5 wrote.
+    pub fn parse_version_1(file: &[u8]) -> Option<Saved> {
+        Some(version_1::parse(file)?.stranded())
+    }
+
+    /// Applies the records in `file` to a snapshot, as far as they are intact and continue it.
+    fn replay(
+        snapshot: Snapshot,
+        mut file: &[u8],
+        decode: impl Fn(&[u8]) -> Option<Record>,
+    ) -> Option<Saved> {
+        let mut queue = Queue::restore(snapshot);
         let mut last = None;
         let mut unread = file;
-        while let Some(record) =
-            sections::take_value::<Record>(&mut file).filter(|record| record.from == queue.stamp())
+        while let Some(record) = sections::take(&mut file)
+            .and_then(&decode)
+            .filter(|record| record.from == queue.stamp())
         {
             for (author, op) in record.ops {
                 queue.apply(author, op);
@@ -124,12 +154,18 @@ impl Saved {
             unread = file;
         }
         let position = last.filter(|position| BUFFER_MS.contains(&position.buffer_ms))?;
-        queue.strand(&position.cues, position.is_paused);
+
         Some(Saved {
             queue,
             position,
             is_damaged: sections::has_later(unread),
         })
+    }
+
+    fn stranded(mut self) -> Saved {
+        self.queue
+            .strand(&self.position.cues, self.position.is_paused);
+        self
     }
 
     /// The version by which stored states are compared.
@@ -175,121 +211,17 @@ impl Saved {
         {
             return Edits::default();
         }
-        let mut edits = Edits {
-            additions: self.queue.additions_missing_from(&on_air, |_| false),
-            removals: self
-                .queue
-                .removed()
-                .filter(|id| !on_air.has_dropped(*id))
-                .collect(),
-        };
+        let mut additions = self.queue.additions_missing_from(&on_air, |_| false);
+        let mut removals = Vec::from_iter(self.queue.dropped(Cause::Removed));
         if merge == Merge::AfterPowerCut && is_same_queue && stored.restarts < broadcast.restarts {
-            edits.removals.retain(|id| !id.is_sweep_mark());
-        } else if self.queue.was_swept_without(&on_air) {
-            edits.additions.retain(|(entry, _)| !entry.is_looped_pick());
+            removals.extend(self.queue.dropped(Cause::Swept));
+        } else {
+            self.queue.drop_replacements(&mut additions, &on_air);
         }
-        edits
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::history::History;
-    use super::*;
-    use crate::station::queue::{Entry, Label, Turn};
-    use lanradio_wire::{NodeId, StationId};
-
-    fn song(number: u8) -> SharedEntry {
-        Entry::new(
-            EntryId([number; 16]),
-            NodeId(1),
-            Turn::Looped,
-            &Label::new("song", ""),
-        )
-        .into()
-    }
-
-    fn position(number: u8) -> Position {
-        Position {
-            broadcast: History::default().next_broadcast(StationId(1), 0),
-            frame: FrameIndex(number.into()),
-            cues: vec![(song(number).id, 7)],
-            is_paused: number % 2 == 1,
-            buffer_ms: 500,
-            quorum: 1,
-            rooms: 2,
-            command: None,
+        removals.retain(|id| !on_air.has_dropped(*id));
+        Edits {
+            additions,
+            removals,
         }
-    }
-
-    /// A file in which record `n` adds song `n` and cues it, and the offset at which each record ends.
-    fn file() -> (Vec<u8>, Vec<usize>) {
-        let mut queue = Queue::default();
-        queue.apply(3, Op::Add(vec![song(0)], Place::End));
-        let mut file = file_of(&queue.snapshot(), position(0));
-        let mut ends = vec![file.len()];
-        for number in 1..4 {
-            let from = queue.stamp();
-            let op = Op::Add(vec![song(number)], Place::End);
-            queue.apply(3, op.clone());
-            let ops = vec![(3, op)];
-            let position = position(number);
-            file.extend(
-                Record {
-                    from,
-                    ops,
-                    position,
-                }
-                .to_bytes(),
-            );
-            ends.push(file.len());
-        }
-        (file, ends)
-    }
-
-    #[track_caller]
-    fn assert_has_records(file: &[u8], count: usize) {
-        let state = |saved: Saved| {
-            (
-                saved.queue.len(),
-                saved.queue.cued(),
-                saved.queue.is_paused(),
-            )
-        };
-        let expected = count
-            .checked_sub(1)
-            .map(|last| (count, Some((song(last as u8).id, 7)), last % 2 == 1));
-        assert_eq!(Saved::parse(file).map(state), expected);
-    }
-
-    #[test]
-    fn file_that_is_torn_or_damaged_at_any_byte_yields_the_records_before_it() {
-        let (file, ends) = file();
-        assert_has_records(&file, ends.len());
-        for at in 0..file.len() {
-            let whole = ends.iter().filter(|end| **end <= at).count();
-            assert_has_records(&file[..at], whole);
-            let mut damaged = file.clone();
-            damaged[at] ^= 0x10;
-            assert_has_records(&damaged, whole);
-        }
-    }
-
-    #[test]
-    fn damage_is_reported_only_if_intact_records_follow() {
-        let (file, ends) = file();
-        let is_damaged = |file: &[u8]| Saved::parse(file).unwrap().is_damaged;
-        for at in ends[0]..file.len() {
-            assert!(!is_damaged(&file[..at]));
-            let mut damaged = file.clone();
-            damaged[at] ^= 0x10;
-            assert_eq!(is_damaged(&damaged), at < ends[2], "{at}");
-        }
-    }
-
-    #[test]
-    fn record_that_does_not_continue_the_file_is_ignored() {
-        let (file, ends) = file();
-        assert_has_records(&[&file[..ends[1]], &file[ends[2]..]].concat(), 2);
     }
 }

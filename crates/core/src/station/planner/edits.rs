@@ -1,0 +1,186 @@
+//! The leader's part in the edits that can be undone: removing a song, clearing the queue and replacing it.
+//!
+//! Each is one operation, and so is its undo. The leader adds what the queue does not know, such as the song that users hear, and keeps the
+//! timeline in step.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::{PLANNED_FRAMES, Planning};
+use crate::station::queue::{
+    EditKind, Entry, EntryId, Op, Replacement, RequestId, SharedEntry, Undo,
+};
+use lanradio_wire::NodeId;
+use lanradio_wire::asset::Asset;
+use lanradio_wire::command::{Outcome, Refusal};
+
+/// Songs that are removed within this time of each other return together.
+const SAME_EDIT: Duration = Duration::from_millis(500);
+
+impl Planning<'_> {
+    /// Cuts from the outgoing song to the one that replaces it, if that is ready or there is nothing more to hear.
+    pub fn finish_replacement(&mut self) {
+        let queue = self.plan.queue();
+        let Some(outgoing) = queue.state().outgoing else {
+            return;
+        };
+        let horizon = self.horizon();
+        if self.coming_song() != Some(outgoing) {
+            self.reorder(Op::Dismiss);
+        } else if !self.is_sounding() || queue.incoming().is_some_and(|song| self.is_due(song)) {
+            self.cut_to_next();
+        } else {
+            return;
+        }
+        self.finish_command(horizon);
+    }
+
+    pub(super) fn delete(&mut self, song: EntryId, command: u64) {
+        let now = self.peers.now;
+        let last = self.planner.deleted_at.replace(now);
+        let joins = last.is_some_and(|at| now.since(at) < SAME_EDIT);
+        self.skip(song);
+        self.reorder(Op::Delete {
+            song,
+            command,
+            joins,
+        });
+    }
+
+    /// Replaces the queue, unless the request with the number `command` has done so already.
+    pub(super) fn replace(&mut self, entries: Vec<SharedEntry>, command: u64, keeps_wishes: bool) {
+        let request = RequestId::Command(command);
+        if self.plan.queue().receipt(request).is_some() {
+            return;
+        }
+        let horizon = self.horizon();
+        let was_sounding = self.is_sounding();
+        let heard = self.heard().ok().or(self.plan.queue().cued());
+        let frame = |song| {
+            heard
+                .filter(|(id, _)| *id == song)
+                .map_or(0, |(_, frame)| frame)
+        };
+        let current = self.coming_song().map(|song| (song, frame(song)));
+        let is_new = entries
+            .first()
+            .is_some_and(|first| !self.plan.queue().knows(first.id));
+        self.reorder(Op::Replace(Box::new(Replacement {
+            entries,
+            command,
+            keeps_wishes,
+            current,
+        })));
+        if !was_sounding && (is_new || self.plan.queue().state().outgoing.is_some()) {
+            self.cut_to_next();
+        }
+        self.finish_command(horizon);
+        self.apply(Op::Receipt(request, Ok(())));
+    }
+
+    /// Takes back the latest edit. `seen` is the one that the user took for the latest.
+    pub(super) fn undo_latest(&mut self, seen: Option<u64>, command: u64) -> Outcome {
+        if seen.is_some_and(|edit| self.is_undone(edit)) {
+            return Ok(()); // two people have asked at once
+        }
+        let latest = self.plan.queue().history().latest();
+        self.take_back(latest.ok_or(Refusal::NothingToUndo)?.command, true, command)
+    }
+
+    /// Takes back the command with the number `edit`.
+    pub(super) fn undo(&mut self, edit: u64, command: u64) -> Outcome {
+        if self.is_undone(edit) {
+            Ok(())
+        } else if self.plan.queue().history().is_superseded(edit) {
+            Err(Refusal::ChangedSince)
+        } else {
+            self.take_back(edit, false, command)
+        }
+    }
+
+    fn take_back(&mut self, edit: u64, is_whole: bool, command: u64) -> Outcome {
+        let queue = self.plan.queue();
+        let (found, songs) = queue.history().find(edit).ok_or(Refusal::NothingToUndo)?;
+        let interrupts = match found.kind {
+            EditKind::Replace(request, _) => {
+                let current = self.coming_song().and_then(|song| queue.get(song));
+                !songs.is_empty() || current.is_some_and(|song| song.intent.request == request)
+            }
+            EditKind::Delete | EditKind::Clear => false,
+        };
+        let songs = || songs.iter().map(|song| &song.entry);
+        let held = songs().filter(|song| self.can_keep_packets(song));
+        let undo = Undo {
+            edit,
+            is_whole,
+            command,
+            held: held.map(|song| song.id).collect(),
+            owners: self.staying(songs()),
+        };
+        let horizon = self.horizon();
+        let was_paused = queue.is_paused();
+        self.planner.deleted_at = None;
+        self.unschedule();
+        if interrupts {
+            self.stop_song();
+            self.plan.seek = None;
+        }
+        self.apply(Op::Undo(Box::new(undo)));
+        if self.plan.queue().is_paused() && !was_paused && !self.plan.timeline.is_live() {
+            self.end_run(horizon);
+        }
+        Ok(())
+    }
+
+    fn is_undone(&self, edit: u64) -> bool {
+        let queue = self.plan.queue();
+        let mut undone = queue.state().undone.iter();
+        undone.any(|undone| undone.edit == edit) && queue.history().find(edit).is_none()
+    }
+
+    /// Whether a song can return with its packets. Those of a radio would be out of date.
+    fn can_keep_packets(&self, song: &Entry) -> bool {
+        let is_recording = song
+            .packets
+            .as_ref()
+            .is_some_and(|packets| packets.is_radio);
+        !is_recording && song.is_held_by(self.frames)
+    }
+
+    /// The owners of these songs that can encode them again. A sender that has no song left is about to leave, and counts as present for a
+    /// while after it has.
+    fn staying<'a>(&self, songs: impl Iterator<Item = &'a SharedEntry>) -> BTreeSet<NodeId> {
+        let busy = self.plan.owners(self.air.next);
+        let stays = |owner: &NodeId| {
+            *owner == self.peers.me || busy.contains(owner) && !self.peers.has_dropped_out(*owner)
+        };
+        songs.map(|song| song.owner).filter(stays).collect()
+    }
+
+    /// Whether a song is playing, as opposed to a pause, live sound or the wait for a chosen song.
+    fn is_sounding(&self) -> bool {
+        let queue = self.plan.queue();
+        !self.air.is_idle
+            && !queue.is_paused()
+            && queue.cued().is_none()
+            && !self.plan.timeline.is_live()
+    }
+
+    /// Whether to stop waiting for a song: a second of it is here, or it is an address, which was opened before it was added.
+    fn is_due(&self, song: &Entry) -> bool {
+        let enough = song.frames().unwrap_or(u64::MAX).min(PLANNED_FRAMES);
+        let is_held = song.packets.is_some() && self.frames.held_from(song.encoding, 0) >= enough;
+        is_held || !song.is_seekable() || !self.may_arrive(song, Asset::Audio(song.encoding))
+    }
+
+    /// Stops the current song and dismisses it. The next one is cued, so that users see it even if it has to be waited for.
+    fn cut_to_next(&mut self) {
+        self.unschedule();
+        self.stop_song();
+        self.plan.seek = None;
+        self.apply(Op::Dismiss);
+        if let Some((next, _)) = self.next_song() {
+            self.cue_next(&next);
+        }
+    }
+}
