@@ -62,9 +62,9 @@ fn hellos_and_reports_are_capped_at_20_a_second_and_only_eight_heirs_confirm() {
             range.contains(&reports),
             "{reports} reports a second of {nodes} nodes"
         );
-        // Eight heirs answer each heartbeat, however many nodes there are.
+        // Three heirs answer each heartbeat and five every second one, however many nodes there are.
         assert!(per_second(&sent, Traffic::Heartbeats) <= 10.1);
-        assert!(per_second(&sent, Traffic::Confirmations) <= 80.5);
+        assert!(per_second(&sent, Traffic::Confirmations) <= 55.5);
         assert_eq!(per_second(&sent, Traffic::AsksAndReplies), 0.0);
     }
 }

@@ -130,7 +130,6 @@ impl Voter {
     }
 
     /// When this node last confirmed a leader.
-    #[cfg(test)]
     pub(in crate::station) fn confirmed_at(&self) -> Option<Instant> {
         self.confirmed_at
     }

@@ -1,13 +1,19 @@
 //! A node's promises, which it can make in any role: its votes, and its confirmations of a leader.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use super::NodeContext;
+use super::follower::COVERERS;
 use crate::station::election::{Stance, View};
 use crate::station::plan::Origin;
 use crate::station::rejections::Rejection;
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, VoteRequest};
+
+/// An heir that does not cover skips a heartbeat that comes this soon after its last confirmation, and so confirms every second one.
+/// Confirmations are most of a large station's control traffic.
+const CONFIRM_GAP: Duration = Duration::from_millis(150);
 
 impl NodeContext {
     /// Answers a candidate, if this node has a vote. Returns true if the request is granted.
@@ -41,6 +47,14 @@ impl NodeContext {
             .voter
             .may_confirm(&view, beat.term, quorum, offer.is_some(), self.now)
         {
+            return;
+        }
+        // A lease, a handover and a contest all wait for confirmations.
+        let is_awaited =
+            quorum > 1 || beat.succession.offer.is_some() || beat.succession.contender.is_some();
+        let confirmed_at = self.voter.confirmed_at();
+        let has_just_confirmed = confirmed_at.is_some_and(|at| self.now < at + CONFIRM_GAP);
+        if view.rank >= COVERERS && has_just_confirmed && !is_awaited {
             return;
         }
         if !self.rate_limits.confirms.spend(self.now) {

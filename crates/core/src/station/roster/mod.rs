@@ -1,6 +1,6 @@
 //! The roster of known nodes, and the choice of heirs.
 //!
-//! Every node sends a periodic hello, and each heir confirms every heartbeat. From these, every node knows the others, and a leader ranks
+//! Every node sends a periodic hello, and each heir confirms heartbeats. From these, every node knows the others, and a leader ranks
 //! its heirs: first those that hold the next seconds, then those that hold everything, then by priority, delivery and age. A wrong order
 //! can cause duplicate packets, but never violates safety.
 //!
