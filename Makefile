@@ -17,7 +17,7 @@ FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test test-slow lint check-systems check-windows check-macos check-dependencies check-advisories check-workflows check-oldest-rust test-lan test-box figures soak fuzz release-check proof packages bench instructions manual reference openapi music clean
+.PHONY: help demo install test test-slow lint check-systems check-windows check-macos check-dependencies check-advisories check-workflows check-oldest-rust test-lan test-box figures soak fuzz test-fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -28,11 +28,12 @@ help:
 	@echo "make test-slow      the tests that take over a second each, in an optimised build"
 	@echo "make lint           formatting, clippy, shellcheck, the web page, Python, docs, and a type check for Windows"
 	@echo "make test-lan       tests with network namespaces, a sound server, a browser and other programs; needs root"
+	@echo "make test-fuzz      give each fuzz target a fixed number of inputs from a fixed seed"
 	@echo "make test-box       the Debian package in virtual machines with mock sound cards; needs root"
 	@echo "make figures        measure on a quiet machine and rewrite docs/design/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  licences, the oldest Rust, earlier releases, the HTTP API, Home Assistant, the manual, packages, test-box, the fuzz build, Windows, macOS and ARM; skips what has passed on this commit; needs root"
+	@echo "make release-check  licences, the oldest Rust, the HTTP API, Home Assistant, the manual, packages, test-box, the fuzz build, Windows, macOS and ARM; skips what has passed on this commit; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz, and .zip for Windows and Home Assistant in dist/; SYSTEMS='arm64 windows' limits the systems"
 	@echo "make bench          run the criterion benchmarks"
@@ -92,6 +93,10 @@ check-oldest-rust:
 test-lan:
 	@scripts/setup.sh test-lan
 	cargo nextest run --workspace --locked --cargo-profile $(or $(TEST_PROFILE),optimised) --test lan </dev/null
+
+test-fuzz:
+	@scripts/setup.sh fuzz
+	@scripts/fuzz.sh fixed
 
 test-box:
 	@scripts/setup.sh test-box

@@ -3,6 +3,7 @@
 #
 #   scripts/fuzz.sh SECONDS [TARGET...]
 #   scripts/fuzz.sh 0          builds them only
+#   scripts/fuzz.sh fixed [TARGET...]   the number of inputs in fuzz/runs.txt, from a fixed seed and fuzz/corpus alone
 #   FUZZ_RUNS=N scripts/fuzz.sh …   ends each after N inputs, if that comes first
 #
 # The flags are those of `cargo fuzz run -s none`: libFuzzer is led by coverage; the address sanitizer, which needs
@@ -29,10 +30,23 @@ export RUSTFLAGS="--cfg fuzzing -Cpasses=sancov-module -Cllvm-args=-sanitizer-co
 fuzz() { # fuzz TARGET: its log lies beside the targets
     local name=$1 learned=$target_dir/corpus/$1 seeds=fuzz/corpus/$1 max_len=2048
     [ "$name" != upload ] || max_len=16384 # whole files, longer than the 8 KiB that are inspected first
-    mkdir -p "$learned" fuzz/artifacts
+    local limits=(-max_total_time="$seconds" -runs="${FUZZ_RUNS:--1}")
     [ -d "$seeds" ] || seeds=
-    "$target_dir/$host/release/examples/$name" -max_total_time="$seconds" -runs="${FUZZ_RUNS:--1}" -max_len="$max_len" -rss_limit_mb=1024 -timeout=30 \
-        -artifact_prefix="fuzz/artifacts/$name-" -print_final_stats=1 "$learned" $seeds </dev/null >"$target_dir/$name.log" 2>&1
+    if [ "$seconds" = fixed ]; then
+        # The run must repeat. The operands of comparisons include addresses, and a folder lists its files in any order.
+        local runs list=$target_dir/$name.seeds
+        runs=$(sed -n "s/^$name  *//p" fuzz/runs.txt)
+        [ -n "$runs" ] || { echo "fuzz/runs.txt has no line for $name" >"$target_dir/$name.log"; return 1; }
+        limits=(-runs="$runs" -seed=1 -use_cmp=0 -reload=0)
+        if [ -n "$seeds" ]; then
+            find "$seeds" -type f | LC_ALL=C sort | paste -s -d , - | tr -d '\n' >"$list"
+            limits+=(-seed_inputs="@$list")
+        fi
+        learned= seeds=
+    fi
+    mkdir -p ${learned:+"$learned"} fuzz/artifacts
+    "$target_dir/$host/release/examples/$name" "${limits[@]}" -max_len="$max_len" -rss_limit_mb=1024 -timeout=30 \
+        -artifact_prefix="fuzz/artifacts/$name-" -print_final_stats=1 ${learned:+"$learned"} $seeds </dev/null >"$target_dir/$name.log" 2>&1
 }
 
 # Each keeps one core busy: as many at a time as there are cores.
