@@ -20,6 +20,10 @@ const CHOICES: u8 = 8;
 /// A message on the directory's group.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(flat)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "nearly every notice is a listing"
+)]
 pub enum Notice {
     /// Asks which stations are on air.
     #[n(0)]
