@@ -284,6 +284,8 @@ fn regression_seeds_break_no_invariant() {
     let false_witness = run(1_799_086_109_430);
     // Both sides of a healed partition announce the end of the music, and the lower term must stop.
     let two_endings = run(1_799_099_653_389);
+    // A frozen leader wakes beside a solo room. Probes would correct its clock too late, after the room has rewound.
+    let wakes_behind = run(1_799_140_000_531);
     let others = [
         lost_song,
         rejoins,
@@ -294,6 +296,7 @@ fn regression_seeds_break_no_invariant() {
         stalls_frozen,
         false_witness,
         two_endings,
+        wakes_behind,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;
