@@ -11,9 +11,11 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use testkit::network::{Witness, heckle};
 use testkit::sound::blocks;
-use testkit::{Process, Studio, TIMEOUT, named};
+use testkit::{Process, Studio, TIMEOUT, named, wait_until};
 
-use crate::scene::{api, get, json, node, request, sender, status_when, studio_with};
+use crate::scene::{
+    api, get, json, node, request, sender, spare_address, status_when, studio_with,
+};
 
 #[test]
 #[ignore = "slow"]
@@ -274,6 +276,27 @@ fn a_track_is_exported_as_an_ogg_opus_file_that_others_read() {
         .parse()
         .unwrap();
     assert!((seconds - 3.0).abs() < 0.03, "{seconds} s");
+}
+
+#[test]
+#[ignore = "slow"]
+fn standby_copies_the_joints_of_gapless_songs() {
+    let studio = Studio::new();
+    studio.tone("a.wav", 8_010, 440.0);
+    studio.tone("b.wav", 8_010, 660.0);
+    let standby = spare_address(&studio);
+    let _standby = studio.listener(&format!("listen --output null --http {standby}"));
+    let _sender = sender(&studio, "a.wav b.wav");
+    let queue = json(&studio, "/api/v1/queue");
+    let id = |song: usize| queue["songs"][song]["id"].as_str().unwrap();
+    // The first song's ending, and the second song's beginning.
+    for (song, kind) in [(0, 1), (1, 2)] {
+        let path = format!("/tracks/{}?kind={kind}&once", id(song));
+        wait_until(&format!("a copy of {path}"), || {
+            let copy = request(standby, &path, None);
+            copy.0 == 200 && !copy.1.is_empty() && copy == request(api(&studio), &path, None)
+        });
+    }
 }
 
 #[test]
