@@ -110,7 +110,7 @@ mod tests {
         );
         json!({
             "songs": Vec::from_iter(songs),
-            "upcoming": Vec::from_iter(queue.upcoming().map(|song| song.id.to_string())),
+            "upcoming": Vec::from_iter(queue.upcoming().map(|song| &song.label.title)),
             "current": queue.cued().map(|(song, _)| song.to_string()),
             "frame": queue.cued().map(|(_, frame)| frame),
             "paused": queue.is_paused(),

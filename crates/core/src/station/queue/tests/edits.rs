@@ -46,6 +46,7 @@ fn replacement_is_undone_to_the_same_frame_order_and_repeat_mode() {
         (Turn::Looped, Turn::Looped),
     ] {
         let mut queue = Queue::playing(old);
+        queue.run(Op::Update(encoded(entry(1, ME, old), Some(1_000)).into()));
         let (repeat, upcoming) = (queue.repeat(), numbers(queue.upcoming()));
         queue.run(Op::Pause(Some(Pause::User)));
         queue.run(replace(new, false));
