@@ -127,15 +127,31 @@ pub enum Change {
     /// Pause for want of listeners if this is true, and otherwise end such a pause. A user's pause is not affected.
     #[n(14)]
     Idle(#[n(0)] bool),
-    /// Take back the command with this number.
+    /// Take back an edit.
     #[n(15)]
-    Undo(#[n(0)] u64),
-    /// Take back the latest edit. This is the one that the user's node knows: if somebody has just undone it, nothing more happens.
-    #[n(16)]
-    UndoLatest(#[n(0)] Option<u64>),
+    Undo {
+        /// Which one.
+        #[n(0)]
+        target: UndoTarget,
+        /// The library has songs of that edit, which can therefore return even if their sender has left.
+        #[n(1)]
+        in_library: bool,
+    },
     /// Change nothing. The answer says whether the request with this number has been carried out, and would survive the leader.
-    #[n(17)]
+    #[n(16)]
     Confirm(#[n(0)] u64),
+}
+
+/// The edit that an undo takes back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(flat)]
+pub enum UndoTarget {
+    /// That of the command with this number.
+    #[n(0)]
+    Named(#[n(0)] u64),
+    /// The latest one. The number is that of the latest edit that the user's node knows: if somebody has just undone it, nothing more happens.
+    #[n(1)]
+    Latest(#[n(0)] Option<u64>),
 }
 
 /// The repeat mode.

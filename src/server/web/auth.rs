@@ -187,9 +187,7 @@ impl Authenticator {
             }
             // Anybody may listen, as on the multicast group, because an old internet radio cannot send a key.
             None if reads && path == STREAM => Access::Guest,
-            None if self.shared.node.is_locked()
-                || ["/stop", "/programme", "/dismiss"].contains(&path) =>
-            {
+            None if self.shared.node.is_locked() || ["/stop", "/dismiss"].contains(&path) => {
                 Access::Refused
             }
             None => Access::Guest,

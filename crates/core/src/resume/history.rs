@@ -106,7 +106,6 @@ impl Ending {
     /// The field that records this as the latest end of the station called `name`.
     pub(super) fn field(self, name: &str) -> (Key, Value) {
         let mut text = format(self.broadcast, self.was_stopped);
-        // Release 0.1.2 ignores the additional words.
         if let Some(Side {
             rooms,
             command,

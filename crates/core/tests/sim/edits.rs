@@ -1,9 +1,13 @@
 //! Tests that a replacement of the queue, and its undo, happen wholly or not at all.
 
+use std::collections::BTreeSet;
+
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{Intent, Label, Place, RequestId, Stamp, Turn};
+use lanradio_core::station::queue::{
+    EntryId, Intent, Label, MAX_PROPOSED, Place, RequestId, Stamp, Turn,
+};
 use lanradio_core::station::supplier::NewSong;
-use lanradio_wire::command::{Change, Refusal};
+use lanradio_wire::command::{Change, Refusal, UndoTarget};
 
 use crate::simulator::faults::Fault;
 use crate::simulator::world::{Feed, World};
@@ -40,13 +44,21 @@ fn node(world: &World, host: usize) -> &Node {
 }
 
 fn replace(world: &mut World, host: usize) {
+    request_replacement(world, host, &NEW);
+    world.wake(host);
+}
+
+/// Hands the songs to a host, which proposes them once it is woken.
+fn request_replacement(world: &mut World, host: usize, songs: &[u8]) -> Vec<EntryId> {
+    let mut ids = Vec::new();
     world.start_encoder(host, &feed(false));
     let mut place = Place::Instead {
         command: REQUEST,
         keeps_wishes: false,
     };
-    for n in NEW {
-        let song = world.new_song(host, n, SONG_FRAMES);
+    for n in songs {
+        let song = world.new_song(host, *n, SONG_FRAMES);
+        ids.push(song.id);
         world.hosts[host].engine.add_song(&NewSong {
             turn: Turn::Once,
             place: std::mem::replace(&mut place, Place::Continuing(song.id)),
@@ -61,7 +73,14 @@ fn replace(world: &mut World, host: usize) {
             ..song
         });
     }
-    world.wake(host);
+    ids
+}
+
+fn undo(target: UndoTarget) -> Change {
+    Change::Undo {
+        target,
+        in_library: true,
+    }
 }
 
 /// The songs in a host's queue, each by its number. An outgoing song plays on only for want of another.
@@ -155,9 +174,49 @@ fn crash_at_any_step_of_an_undo_leaves_the_new_queue_or_the_old_one() {
         crash_at_each_step(asker, [&NEW, &OLD], |world| {
             replace(world, 2);
             world.run_for(2 * SECOND);
-            Some(world.command(asker, Change::Undo(REQUEST)))
+            Some(world.command(asker, undo(UndoTarget::Named(REQUEST))))
         });
     }
+}
+
+#[test]
+fn replacement_survives_the_failure_of_its_first_song_before_it_is_proposed() {
+    let mut world = station(1);
+    let ids = request_replacement(&mut world, 1, &NEW);
+    world.hosts[1].engine.withdraw_song(ids[0]);
+    world.wake(1);
+    world.run_for(2 * SECOND);
+    assert_eq!(songs(&world, 2), NEW[1..]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn long_replacement_that_dies_with_its_leader_leaves_no_part_in_the_old_queue() {
+    let new = [10; 2 * MAX_PROPOSED + 1];
+    let mut outcomes = BTreeSet::new();
+    for steps in 0..8 {
+        let mut world = station(1);
+        // Only the room that asks, which cannot take over, learns of the replacement.
+        world.hosts[3].engine.follow_queue();
+        world.run_for(SECOND);
+        if steps % 2 == 0 {
+            world.strike(&Fault::Cut(0, 1));
+            world.strike(&Fault::Cut(0, 2));
+        }
+        request_replacement(&mut world, 3, &new);
+        world.wake(3);
+        run_steps(&mut world, steps / 2 + 1);
+        world.strike(&Fault::Crash(0));
+        world.run_for(5 * SECOND);
+        let queue = songs(&world, 1);
+        assert!(
+            queue == OLD || queue == new,
+            "{} songs after {steps}",
+            queue.len()
+        );
+        outcomes.insert(queue);
+    }
+    assert_eq!(outcomes.len(), 2);
 }
 
 #[test]
@@ -168,7 +227,7 @@ fn undo_through_any_room_after_a_takeover_restores_the_same_queue() {
         world.run_for(2 * SECOND);
         world.strike(&Fault::Crash(0));
         world.run_for(SECOND);
-        assert_eq!(world.ask(asker, Change::UndoLatest(None)), Ok(()));
+        assert_eq!(world.ask(asker, undo(UndoTarget::Latest(None))), Ok(()));
         world.run_for(SECOND);
         assert_eq!([songs(&world, 1), songs(&world, 2)], [OLD; 2]);
         let (song, frame) = node(&world, 1).current_song().unwrap();
@@ -190,7 +249,7 @@ fn edit_expires_after_an_hour_even_under_another_leader() {
     assert!(node(&world, 1).history().latest().is_some());
     world.run_for(20 * SECOND);
     assert_eq!(
-        world.ask(2, Change::UndoLatest(None)),
+        world.ask(2, undo(UndoTarget::Latest(None))),
         Err(Refusal::NothingToUndo)
     );
 }

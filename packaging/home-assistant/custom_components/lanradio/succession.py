@@ -48,10 +48,7 @@ class Succession:
 
     def lineage(self, room: Room) -> Lineage:
         """Return what to remember of a room."""
-        return {
-            speaker.id: list(speaker.replaces)
-            for speaker in room.speakers
-        }
+        return {speaker.id: list(speaker.replaces) for speaker in room.speakers}
 
     def _successor_of(self, old: KnownRoom) -> Room | None:
         """Return what has become of a room.

@@ -207,9 +207,9 @@ impl Waiting {
         };
         if !queue.knows(first) {
             // The station may have been stopped.
-            return engine
-                .node()
-                .supplies(first)
+            let mut songs = self.result.ids.iter();
+            return songs
+                .any(|song| engine.node().supplies(*song))
                 .then_some(Progress::Waiting)
                 .ok_or_else(|| RequestError::nothing_on_air(member.network.station.as_deref()));
         }

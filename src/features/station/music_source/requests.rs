@@ -13,7 +13,7 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done};
 use crate::features::library::request::{Enqueue, Enqueued, PickCall, Undo, When, Withdraw};
-use crate::features::station::member::Member;
+use crate::features::station::member::{Member, is_available};
 use crate::features::station::request::{AddUpload, StationCall};
 use crate::sources::encoder::Encoder;
 use crate::sources::radio::Reach;
@@ -22,10 +22,10 @@ use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{
-    EntryId, Intent, Label, MAX_ENTRIES, Place, RequestSeeds, SourceId, Turn,
+    EntryId, Intent, Label, MAX_ENTRIES, Place, Removed, RequestSeeds, SourceId, Turn,
 };
 use lanradio_core::station::random::Random;
-use lanradio_wire::command::Change;
+use lanradio_wire::command::{Change, UndoTarget};
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
 
@@ -365,13 +365,29 @@ fn undo(
     let node = member.engine.node();
     let history = node.history();
     let latest = history.latest().map(|latest| latest.command);
-    let is_known = edit
-        .or(latest)
-        .is_some_and(|edit| history.find(edit).is_some());
-    if !is_known && !is_on_air(node) {
-        return Err(RequestError::NothingToUndo);
+    let found = edit.or(latest).and_then(|edit| history.find(edit));
+    let songs = found.map_or(&[][..], |(_, songs)| songs);
+    let catalog = member.site_library.catalog();
+    let has_file = |song: &Removed| is_available(&catalog, &song.entry);
+    if !is_on_air(node) {
+        // This node would own all songs of the station that it founds.
+        let can_play = |song: &Removed| {
+            song.entry.owner == node.config().node
+                || song.entry.is_pick()
+                || song.entry.is_held_by(&member.frames)
+                || has_file(song)
+        };
+        found.ok_or(RequestError::NothingToUndo)?;
+        if !songs.is_empty() && !songs.iter().any(can_play) {
+            return Err(RequestError::Unavailable);
+        }
     }
-    let change = edit.map_or(Change::UndoLatest(latest), Change::Undo);
+    let change = Change::Undo {
+        target: edit.map_or(UndoTarget::Latest(latest), UndoTarget::Named),
+        in_library: songs
+            .iter()
+            .any(|song| !song.entry.is_pick() && has_file(song)),
+    };
     if !member.engine.handle_command(number, change, now) {
         return Err(RequestError::TooManyCommands);
     }

@@ -159,6 +159,22 @@ fn old_song_plays_until_the_new_one_is_ready_and_is_then_cut_quickly() {
 
 #[test]
 #[ignore = "slow"]
+fn old_song_stops_after_25_s_if_the_new_one_is_still_not_ready() {
+    for when in [When::Now, When::Replace] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        world.disk.set_stalled(true);
+        world.pick(bar, &["x"], when);
+        world.run(40.0);
+        let runs = world[hall].runs();
+        assert!(
+            matches!(runs[..], [("a", 0, 1_400..1_600)]),
+            "{when:?}: {runs:?}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn slow_song_undoes_neither_a_pause_nor_a_later_choice() {
     for (when, is_paused) in [(When::Now, false), (When::Now, true), (When::Replace, true)] {
         let (mut world, hall, bar, _) = on_air(60, &flags());

@@ -89,6 +89,31 @@ fn a_song_whose_owner_has_left_returns_from_its_packets() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn song_whose_sender_has_died_returns_only_if_the_library_has_it() {
+    for song in ["b", "private"] {
+        let (mut world, hall, bar) = rooms(60);
+        world.disk.put("private", 60);
+        world.pick(bar, &["x"], When::End);
+        world.run(2.0);
+        world.disk.set_stalled(true);
+        let sender = world.send("kitchen", &[song], &flags());
+        world.run(6.0);
+        remove(&mut world, hall, &[song]);
+        world.kill(sender);
+        world.disk.set_stalled(false);
+        world.run(10.0);
+        let restored = world.undo(bar).map(|restored| restored.ids.len());
+        world.run(60.0);
+        if song == "b" {
+            assert_eq!((restored, world[hall].songs()), (Ok(1), vec!["x", "b"]));
+        } else {
+            assert_eq!(restored, Err(RequestError::Unavailable));
+        }
+    }
+}
+
+#[test]
 fn undo_founds_a_station_if_the_last_one_has_ended() {
     let (mut world, hall, bar, sender) = on_air(10, &flags());
     world.change(hall, Change::Clear);

@@ -224,7 +224,7 @@ impl NodeContext {
     /// Whether an undo is unanswered. It needs a station, even if none is on air.
     pub(super) fn awaits_undo(&self) -> bool {
         let mut changes = self.outbox.changes();
-        changes.any(|(_, change)| matches!(change, Change::Undo(_) | Change::UndoLatest(_)))
+        changes.any(|(_, change)| matches!(change, Change::Undo { .. }))
     }
 
     pub(super) fn answer_own(&mut self, number: u64, outcome: Outcome) {

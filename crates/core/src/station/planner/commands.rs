@@ -116,8 +116,7 @@ impl Planning<'_> {
             Change::Resume | Change::Toggle if is_paused => self.apply(Op::Pause(None)),
             Change::Pause | Change::Resume | Change::Toggle | Change::Idle(_) => {}
             Change::Remove(id) => self.delete(self.song(id)?.id, number),
-            Change::Undo(edit) => self.undo(edit, number)?,
-            Change::UndoLatest(seen) => self.undo_latest(seen, number)?,
+            Change::Undo { target, in_library } => self.undo(target, in_library, number)?,
             Change::Confirm(request) => {
                 let receipt = self.plan.queue().receipt(RequestId::Command(request));
                 receipt.unwrap_or(Err(Refusal::NoAnswer))?;

@@ -12,10 +12,12 @@ use crate::station::queue::{
 };
 use lanradio_wire::NodeId;
 use lanradio_wire::asset::Asset;
-use lanradio_wire::command::{Outcome, Refusal};
+use lanradio_wire::command::{Outcome, Refusal, UndoTarget};
 
 /// Songs that are removed within this time of each other return together.
 const SAME_EDIT: Duration = Duration::from_millis(500);
+/// The longest time for which an outgoing song plays on while the one that replaces it is not ready.
+const MAX_OUTGOING: Duration = Duration::from_secs(25);
 
 impl Planning<'_> {
     /// Cuts from the outgoing song to the one that replaces it, if that is ready or there is nothing more to hear.
@@ -24,10 +26,14 @@ impl Planning<'_> {
         let Some(outgoing) = queue.state().outgoing else {
             return;
         };
+        let now = self.peers.now;
+        self.planner.outgoing.take_if(|(song, _)| *song != outgoing);
+        let (_, since) = *self.planner.outgoing.get_or_insert((outgoing, now));
+        let is_due = |song: &SharedEntry| self.is_ready(song) || now.since(since) >= MAX_OUTGOING;
         let horizon = self.horizon();
         if self.coming_song() != Some(outgoing) {
             self.reorder(Op::Dismiss);
-        } else if !self.is_sounding() || queue.incoming().is_some_and(|song| self.is_due(song)) {
+        } else if !self.is_sounding() || queue.incoming().is_some_and(is_due) {
             self.cut_to_next();
         } else {
             return;
@@ -78,44 +84,42 @@ impl Planning<'_> {
         self.apply(Op::Receipt(request, Ok(())));
     }
 
-    /// Takes back the latest edit. `seen` is the one that the user took for the latest.
-    pub(super) fn undo_latest(&mut self, seen: Option<u64>, command: u64) -> Outcome {
-        if seen.is_some_and(|edit| self.is_undone(edit)) {
-            return Ok(()); // two people have asked at once
-        }
-        let latest = self.plan.queue().history().latest();
-        self.take_back(latest.ok_or(Refusal::NothingToUndo)?.command, true, command)
-    }
-
-    /// Takes back the command with the number `edit`.
-    pub(super) fn undo(&mut self, edit: u64, command: u64) -> Outcome {
-        if self.is_undone(edit) {
-            Ok(())
-        } else if self.plan.queue().history().is_superseded(edit) {
-            Err(Refusal::ChangedSince)
-        } else {
-            self.take_back(edit, false, command)
-        }
-    }
-
-    fn take_back(&mut self, edit: u64, is_whole: bool, command: u64) -> Outcome {
+    /// Takes back an edit, unless somebody else has just done so.
+    pub(super) fn undo(&mut self, target: UndoTarget, in_library: bool, command: u64) -> Outcome {
         let queue = self.plan.queue();
+        let edit = match target {
+            UndoTarget::Named(edit) | UndoTarget::Latest(Some(edit)) if self.is_undone(edit) => {
+                return Ok(());
+            }
+            UndoTarget::Named(edit) if queue.history().is_superseded(edit) => {
+                return Err(Refusal::ChangedSince);
+            }
+            UndoTarget::Named(edit) => edit,
+            UndoTarget::Latest(_) => {
+                queue
+                    .history()
+                    .latest()
+                    .ok_or(Refusal::NothingToUndo)?
+                    .command
+            }
+        };
         let (found, songs) = queue.history().find(edit).ok_or(Refusal::NothingToUndo)?;
+        let entries = || songs.iter().map(|song| &song.entry);
+        let held = entries().filter(|song| self.can_keep_packets(song));
+        let undo = Undo {
+            edit,
+            is_whole: matches!(target, UndoTarget::Latest(_)),
+            command,
+            held: held.map(|song| song.id).collect(),
+            owners: self.staying(entries()),
+            in_library,
+        };
         let interrupts = match found.kind {
-            EditKind::Replace(request, _) => {
+            EditKind::Replace(request, _) if !undo.is_futile(songs) => {
                 let current = self.coming_song().and_then(|song| queue.get(song));
                 !songs.is_empty() || current.is_some_and(|song| song.intent.request == request)
             }
-            EditKind::Delete | EditKind::Clear => false,
-        };
-        let songs = || songs.iter().map(|song| &song.entry);
-        let held = songs().filter(|song| self.can_keep_packets(song));
-        let undo = Undo {
-            edit,
-            is_whole,
-            command,
-            held: held.map(|song| song.id).collect(),
-            owners: self.staying(songs()),
+            _ => false,
         };
         let horizon = self.horizon();
         let was_paused = queue.is_paused();
@@ -167,7 +171,7 @@ impl Planning<'_> {
     }
 
     /// Whether to stop waiting for a song: a second of it is here, or it is an address, which was opened before it was added.
-    fn is_due(&self, song: &Entry) -> bool {
+    fn is_ready(&self, song: &Entry) -> bool {
         let enough = song.frames().unwrap_or(u64::MAX).min(PLANNED_FRAMES);
         let is_held = song.packets.is_some() && self.frames.held_from(song.encoding, 0) >= enough;
         is_held || !song.is_seekable() || !self.may_arrive(song, Asset::Audio(song.encoding))

@@ -70,6 +70,8 @@ pub struct Planner {
     begun: Option<EntryId>,
     /// When a user last removed a song.
     deleted_at: Option<Instant>,
+    /// The latest outgoing song, and when this leader began to wait for the song that replaces it.
+    outgoing: Option<(EntryId, Instant)>,
     silent_end: Option<SilentEnd>,
     lead_in: LeadIn,
     notices: VecDeque<Notice>,
@@ -149,6 +151,7 @@ impl Planner {
             replaced_by: None,
             begun: None,
             deleted_at: None,
+            outgoing: None,
             silent_end: None,
             lead_in: LeadIn::default(),
             notices: VecDeque::new(),

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::history::{Edit, EditKind, Playback, Removed};
 use super::{
-    Cause, Cursor, Entry, EntryId, MAX_OWNERS, Pause, Place, Queue, Replacement, SharedEntry,
-    Sweep, Turn,
+    Cause, Cursor, Entry, EntryId, MAX_OWNERS, MAX_PROPOSED, Pause, Place, Queue, Replacement,
+    SharedEntry, Sweep, Turn,
 };
 use lanradio_wire::command::Repeat;
 
@@ -13,11 +13,20 @@ use lanradio_wire::command::Repeat;
 const MAX_SWEEPS: usize = 16;
 
 impl Queue {
-    /// The first available song after the [outgoing](super::State::outgoing) one. The leader cuts to it as soon as it is ready.
+    /// The first available song after the [outgoing](super::State::outgoing) one. The leader cuts to it as soon as it is ready. There is
+    /// none if all songs of the replacement have failed, because a song that is added later must not cut the music.
     pub fn incoming(&self) -> Option<&SharedEntry> {
         let key = self.main.key(self.state.outgoing?)?;
-        let after = [(key + 1, u64::MAX), (0, 0)];
-        self.select(&self.main, after, |_| true).next()
+        let after = || self.select(&self.main, [(key + 1, u64::MAX), (0, 0)], |_| true);
+        let replaces =
+            |song: &SharedEntry| song.intent.request.is_some_and(|id| self.has_sweep(id));
+        after()
+            .next()
+            .filter(|_| after().take(MAX_PROPOSED).any(replaces))
+    }
+
+    pub(super) fn has_sweep(&self, id: u64) -> bool {
+        self.state.sweeps.iter().any(|sweep| sweep.id == id)
     }
 
     pub(super) fn delete(&mut self, id: EntryId, command: u64, joins: bool) {

@@ -3,7 +3,7 @@
 //! This happens when a partition heals, and when a new leader lacks the last operations of the old one. Comparing states instead of
 //! logs lets any node that holds an edit rescue it, wherever it got the edit from, and makes it harmless for several nodes to do so.
 
-use super::{Cause, Entry, EntryId, Place, Queue, SharedEntry, Turn};
+use super::{Cause, Entry, EntryId, Place, Queue, SharedEntry, Sweep, Turn};
 
 impl Queue {
     /// The entries of this queue that `other` has never had, each with its place. `is_on_air` names those that have been scheduled and are
@@ -50,23 +50,37 @@ impl Queue {
         additions
     }
 
-    /// Takes the songs out of `additions` that were meant to replace this queue, if `other` has not seen that happen.
+    /// Takes the songs out of `additions` that belong to sweeps which `other` has not seen: those that were meant to replace this queue,
+    /// and those that an undo has brought back although `other` never lost them.
     pub fn drop_replacements(&self, additions: &mut Vec<(SharedEntry, Place)>, other: &Queue) {
-        let is_seen = |id| other.state.sweeps.iter().any(|sweep| sweep.id == id);
-        let sweeps = self.state.sweeps.iter().rev();
-        for sweep in sweeps.take_while(|sweep| !is_seen(sweep.id)) {
+        for sweep in self.sweeps_missing_from(other) {
             additions.retain(|(entry, _)| {
                 !entry.is_looped_pick()
                     && entry.added != sweep.operation
                     && entry.intent.request != Some(sweep.id)
+                    && !self.restores_song_of(entry.id, other)
             });
         }
+    }
+
+    /// The latest sweeps, as far back as `other` has not seen them.
+    pub fn sweeps_missing_from(&self, other: &Queue) -> impl Iterator<Item = &Sweep> {
+        let sweeps = self.state.sweeps.iter().rev();
+        sweeps.take_while(|sweep| !other.has_sweep(sweep.id))
     }
 
     /// The entries that have left this queue for this cause, oldest first.
     pub fn dropped(&self, cause: Cause) -> impl Iterator<Item = EntryId> {
         let dropped = self.tombstones().filter(move |gone| gone.cause == cause);
         dropped.map(|gone| gone.id)
+    }
+
+    /// Whether an undo has added this song in place of one that was swept here, but not in `other`.
+    fn restores_song_of(&self, id: EntryId, other: &Queue) -> bool {
+        let is_swept = |queue: &Queue, id| queue.cause(id) == Some(Cause::Swept);
+        std::iter::successors(Some(id.before_restore()), |id| Some(id.before_restore()))
+            .take_while(|id| is_swept(self, *id))
+            .any(|id| other.knows(id) && !is_swept(other, id))
     }
 }
 

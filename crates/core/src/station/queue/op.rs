@@ -137,6 +137,9 @@ pub struct Undo {
     /// The owners that are staying in the station.
     #[n(4)]
     pub owners: BTreeSet<NodeId>,
+    /// The library has songs of the edit, so a node can adopt those of a sender that has left.
+    #[n(5)]
+    pub in_library: bool,
 }
 
 /// Where added entries go.

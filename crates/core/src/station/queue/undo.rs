@@ -5,9 +5,23 @@
 
 use std::collections::BTreeSet;
 
-use super::history::{Edit, EditKind, MAX_EDITS, Playback, Removed};
+use super::history::{EditKind, MAX_EDITS, Playback, Removed};
 use super::{Entry, EntryId, Packets, Pause, Place, Queue, SharedEntry, Turn, Undo, Undone};
 use lanradio_wire::command::Repeat;
+
+impl Undo {
+    /// Whether an edit has these songs, and none of them could play again. The music is then left alone.
+    pub fn is_futile(&self, songs: &[Removed]) -> bool {
+        !songs.is_empty() && !songs.iter().any(|song| self.can_restore(&song.entry))
+    }
+
+    fn can_restore(&self, song: &Entry) -> bool {
+        self.owners.contains(&song.owner)
+            || self.held.contains(&song.id)
+            || song.is_pick()
+            || self.in_library && song.source.is_some()
+    }
+}
 
 impl Queue {
     /// The songs that an undo has put back, beginning with the one to name to the user.
@@ -30,6 +44,10 @@ impl Queue {
             cued: None,
             skipped: 0,
         };
+        if undo.is_futile(&songs) {
+            undone.skipped = songs.len();
+            return self.record_undo(undone);
+        }
         if let EditKind::Replace(request, playback) = edit.kind {
             self.dismiss();
             self.sweep(undo.command, number, |_, entry| {
@@ -45,7 +63,8 @@ impl Queue {
                 self.restore_song(song, self.former_place(song), undo, &mut undone);
             }
         }
-        self.finish_undo(edit, undone);
+        self.state.interlude = edit.interlude.or(self.state.interlude);
+        self.record_undo(undone);
     }
 
     /// Puts a replaced queue back after the cursor. Wishes, and songs that were added since, stay.
@@ -104,6 +123,10 @@ impl Queue {
         if self.knows(id) {
             return None;
         }
+        if !undo.can_restore(old) || self.is_full() {
+            undone.skipped += 1;
+            return None;
+        }
         let stays = undo.owners.contains(&old.owner);
         let mut entry = Entry {
             // Without its list, a song is a pick, which any node with the library can adopt.
@@ -119,11 +142,7 @@ impl Queue {
                 ..Packets::clone(packets)
             }));
         }
-        let can_play = stays || entry.packets.is_some() || entry.source.is_some();
-        if !can_play || self.is_full() {
-            undone.skipped += 1;
-            return None;
-        }
+
         self.insert(&mut entry.into(), place, undone.operation);
         Some(id)
     }
@@ -142,8 +161,7 @@ impl Queue {
         after.or_else(before).unwrap_or(Place::Next)
     }
 
-    fn finish_undo(&mut self, edit: Edit, undone: Undone) {
-        self.state.interlude = edit.interlude.or(self.state.interlude);
+    fn record_undo(&mut self, undone: Undone) {
         if self.state.undone.len() >= MAX_EDITS {
             self.state.undone.pop_front();
         }

@@ -136,11 +136,23 @@ impl Supplier {
 
     /// Takes one of this node's songs out of the queue, because it cannot be played.
     pub fn withdraw(&mut self, id: EntryId) {
-        self.undecided.retain(|(entry, _)| entry.id != id);
-        self.station.additions.retain(|(entry, _)| entry.id != id);
+        // The next song of its request takes its place, or a replacement would turn into an addition.
+        let waiting = self.station.additions.iter_mut().chain(&mut self.undecided);
+        let mut waiting = waiting.skip_while(|(entry, _)| entry.id != id);
+        if let (Some((_, place)), Some((_, next))) = (waiting.next(), waiting.next())
+            && *next == Place::Continuing(id)
+        {
+            *next = *place;
+        }
+        self.retain_waiting(|entry| entry.id != id);
         self.encodings.remove(id);
         self.station.removals.insert(id);
         self.station.settled = None;
+    }
+
+    fn retain_waiting(&mut self, is_kept: impl Fn(&Entry) -> bool) {
+        self.undecided.retain(|(entry, _)| is_kept(entry));
+        self.station.additions.retain(|(entry, _)| is_kept(entry));
     }
 
     /// Marks a song's file as missing, or as back.
@@ -173,7 +185,9 @@ impl Supplier {
 
     /// Whether users have cleared or replaced the list that this node was started with, and have not undone that.
     pub fn is_list_swept(&self, plan: &Plan) -> bool {
-        self.list.was_swept() || plan.queue().has_swept_list(self.list.id())
+        let (queue, list) = (plan.queue(), self.list.id());
+        let has_returned = || queue.entries().any(|song| song.list == Some(list));
+        queue.has_swept_list(list) || self.list.was_swept() && !has_returned()
     }
 
     /// Whether it holds rescued edits that the queue does not show yet.
@@ -257,9 +271,7 @@ impl Supplier {
         let ended = std::mem::replace(&mut self.station, StationState::new(now));
         let mut songs = ended.into_unheard(self.me, plan, position);
         songs.append(&mut self.undecided);
-        if plan.queue().has_swept_list(self.list.id()) {
-            self.list.set_swept();
-        }
+        self.list.set_swept(self.is_list_swept(plan));
         if plan.queue().state().cleared.contains(&self.me) {
             self.list.clear();
             songs.retain(|(entry, _)| entry.list.is_none());

@@ -72,8 +72,8 @@ impl OwnList {
         self.was_swept
     }
 
-    pub(super) fn set_swept(&mut self) {
-        self.was_swept = true;
+    pub(super) fn set_swept(&mut self, was_swept: bool) {
+        self.was_swept = was_swept;
     }
 
     pub(super) fn replaces_others(&self) -> bool {

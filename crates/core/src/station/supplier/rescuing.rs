@@ -27,6 +27,10 @@ impl Supplier {
         let (old, new) = (&displaced.queue, plan.queue());
         let mut additions = old.additions_missing_from(new, |id| displaced.on_air.contains(&id));
         old.drop_replacements(&mut additions, new);
+        // The rest of a long replacement may still be waiting here.
+        for sweep in old.sweeps_missing_from(new) {
+            self.retain_waiting(|entry| entry.intent.request != Some(sweep.id));
+        }
         self.rescue_additions(additions);
         self.rescue_removals(old.dropped(Cause::Removed), plan);
         let own = old

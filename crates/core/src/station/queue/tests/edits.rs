@@ -35,6 +35,7 @@ fn undo(edit: u64, is_whole: bool) -> Op {
         command: 99,
         held: BTreeSet::new(),
         owners: BTreeSet::from([ME, OTHER]),
+        in_library: false,
     }))
 }
 
@@ -46,7 +47,9 @@ fn replacement_is_undone_to_the_same_frame_order_and_repeat_mode() {
         (Turn::Looped, Turn::Looped),
     ] {
         let mut queue = Queue::playing(old);
-        queue.run(Op::Update(encoded(entry(1, ME, old), Some(1_000)).into()));
+        let mut current = entry(1, ME, old);
+        current.label.expected_frames = 1_000;
+        queue.run(Op::Update(current.into()));
         let (repeat, upcoming) = (queue.repeat(), numbers(queue.upcoming()));
         queue.run(Op::Pause(Some(Pause::User)));
         queue.run(replace(new, false));
@@ -139,6 +142,54 @@ fn merge_leaves_out_a_replacement_that_the_winner_has_not_seen() {
     loser.drop_replacements(&mut additions, &winner);
     assert_eq!(numbers(additions.iter().map(|(song, _)| song)), [20]);
     assert_eq!(loser.dropped(Cause::Removed).count(), 0);
+}
+
+#[test]
+fn merge_does_not_double_the_songs_of_a_clear_that_was_undone() {
+    let before = Queue::playing(Turn::Once);
+    let mut cleared = before.clone();
+    cleared.run(clear(Some(id(1))));
+    let mut loser = cleared.clone();
+    loser.run(undo(1, true));
+    for (winner, rescued) in [(before, 0), (cleared, 4)] {
+        let mut additions = loser.additions_missing_from(&winner, |_| false);
+        loser.drop_replacements(&mut additions, &winner);
+        assert_eq!(additions.len(), rescued);
+    }
+}
+
+#[test]
+fn song_that_is_added_after_a_failed_replacement_does_not_cut_the_music() {
+    let mut queue = Queue::playing(Turn::Once);
+    queue.run(replace(Turn::Once, false));
+    queue.run(Op::Remove(id(10)));
+    queue.put(entry(20, ME, Turn::Once), Place::Next);
+    assert_eq!(queue.incoming().map(|song| song.id), Some(id(20)));
+    queue.run(Op::Remove(id(11)));
+    assert_eq!(queue.incoming(), None);
+}
+
+#[test]
+fn undo_keeps_the_new_music_if_no_old_song_could_play() {
+    for in_library in [false, true] {
+        let mut queue = Queue::default();
+        let file = Entry {
+            source: Some(SourceId(1)),
+            ..entry(1, ME, Turn::Once)
+        };
+        queue.put(file, Place::End);
+        queue.run(replace(Turn::Once, false));
+        queue.run(Op::Dismiss);
+        let Op::Undo(mut undo) = undo(2, true) else {
+            unreachable!()
+        };
+        undo.owners.clear();
+        undo.in_library = in_library;
+        queue.run(Op::Undo(undo));
+        let expected: &[u32] = if in_library { &[1] } else { &[10, 11] };
+        assert_eq!(numbers(queue.upcoming()), expected);
+        assert!(queue.history().latest().is_none());
+    }
 }
 
 #[test]

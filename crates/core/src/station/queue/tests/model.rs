@@ -152,6 +152,7 @@ fn any_op(random: &mut Random, ids: u32) -> Op {
             command: frames,
             held: BTreeSet::from([id(a)]),
             owners: BTreeSet::from([owner]),
+            in_library: a % 2 == 0,
         })),
         0..=9 => Op::Add(
             vec![song.into(), entry(b, owner, turn).into()],
