@@ -108,7 +108,7 @@ pub struct State {
 /// Defines which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus changes no entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Encode, Decode)]
 pub struct Laps {
-    /// The operation that started the loop. [`Turn::Looped`] entries repeat if they were added by it or later.
+    /// The operation that started the loop. [Looped](super::Turn::Looped) entries repeat if they were added by it or later.
     #[n(0)]
     pub since: u64,
     /// Whether entries that were added before `since` repeat too, whatever their turn.
