@@ -1,7 +1,5 @@
 //! Tests that a replacement of the queue, and its undo, happen wholly or not at all.
 
-use std::collections::BTreeSet;
-
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{
     EntryId, Intent, Label, MAX_PROPOSED, Place, RequestId, Stamp, Turn,
@@ -134,7 +132,8 @@ fn crash_at_each_step(
                 command = Some(world.command(asker, Change::Confirm(REQUEST)));
             }
             world.strike(&Fault::Crash(victim));
-            world.run_for(5 * SECOND);
+            // If the new songs' files have died with the host, the station ends soon after this.
+            world.run_for(2 * SECOND);
             let context = format!(
                 "{victim} died after {steps} steps at {asker}: {}",
                 world.told()
@@ -190,33 +189,29 @@ fn replacement_survives_the_failure_of_its_first_song_before_it_is_proposed() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn long_replacement_that_dies_with_its_leader_leaves_no_part_in_the_old_queue() {
-    let new = [10; 2 * MAX_PROPOSED + 1];
-    let mut outcomes = BTreeSet::new();
-    for steps in 0..8 {
-        let mut world = station(1);
-        // Only the room that asks, which cannot take over, learns of the replacement.
-        world.hosts[3].engine.follow_queue();
-        world.run_for(SECOND);
-        if steps % 2 == 0 {
-            world.strike(&Fault::Cut(0, 1));
-            world.strike(&Fault::Cut(0, 2));
-        }
-        request_replacement(&mut world, 3, &new);
-        world.wake(3);
-        run_steps(&mut world, steps / 2 + 1);
-        world.strike(&Fault::Crash(0));
-        world.run_for(5 * SECOND);
-        let queue = songs(&world, 1);
-        assert!(
-            queue == OLD || queue == new,
-            "{} songs after {steps}",
-            queue.len()
-        );
-        outcomes.insert(queue);
+    let mut world = station(1);
+    world.hosts[3].engine.follow_queue();
+    world.run_for(SECOND);
+    // Only the room that asks, which cannot take over, learns of the replacement.
+    world.strike(&Fault::Partition(vec![0, 1, 1, 0]));
+    request_replacement(&mut world, 3, &[10; 2 * MAX_PROPOSED + 1]);
+    world.wake(3);
+    while songs(&world, 3) == OLD {
+        assert!(run_steps(&mut world, 1));
     }
-    assert_eq!(outcomes.len(), 2);
+    assert_eq!(songs(&world, 3).len(), MAX_PROPOSED);
+    world.strike(&Fault::Crash(0));
+    world.run_for(SECOND);
+    world.strike(&Fault::Heal);
+    world.run_for(3 * SECOND);
+    let queues = [songs(&world, 1), songs(&world, 3)];
+    assert!(
+        queues == [OLD; 2],
+        "{:?}: {}",
+        queues.map(|songs| songs.len()),
+        world.told()
+    );
 }
 
 #[test]
