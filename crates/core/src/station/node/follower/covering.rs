@@ -29,6 +29,8 @@ use lanradio_wire::{FRAME, FrameIndex, Slot};
 
 /// A node sends no covers for this long after it grants a vote, because they would collide with the winner's first frames.
 pub(super) const COVER_HOLD_OFF: Duration = Duration::from_millis(20);
+/// Another node counts as still sending for this long after its last frame has arrived.
+const STILL_SENDING: Duration = Duration::from_millis(40);
 /// How long after its due time a live frame is covered. It exceeds the time for which a leader waits for samples.
 const COVERED_AFTER: Duration = Duration::from_millis(60);
 /// A cover waits for frames that copying has delayed, but for no more than the buffer divided by this.
@@ -50,7 +52,7 @@ impl Follower {
                 }
                 let first = first_missing_pair(ctx, base)
                     .filter(|first| horizon.is_none_or(|last| *first <= last))?;
-                let at = self.missing_at(ctx, first)?.max(self.held_until(ctx));
+                let at = self.sends_at(ctx, self.missing_at(ctx, first)?);
                 if ctx.now < at {
                     return Some(at);
                 }
@@ -89,6 +91,21 @@ impl Follower {
         };
         let due = self.clock()?.local(ctx.session.plan.timeline.slot(index)?);
         Some(due + delay + self.rank_delay(ctx))
+    }
+
+    /// When to send a frame that counts as missing from `missing_at` on.
+    ///
+    /// While another node's frames keep arriving, the missing one is probably in a congested link's queue, which would never drain if every
+    /// heir sent it again. All heirs but the first therefore wait, for as long as their own rooms can.
+    fn sends_at(&self, ctx: &NodeContext, missing_at: Instant) -> Instant {
+        let at = missing_at.max(self.held_until(ctx));
+        match self.last_frame_at.filter(|_| ctx.rank() > 0) {
+            Some(last) => {
+                let silent_at = last + STILL_SENDING + self.rank_delay(ctx);
+                at.max(silent_at.min(missing_at + self.buffer / 2))
+            }
+            None => at,
+        }
     }
 
     /// The time before which this node covers nothing, because a new leader is about to send the overdue frames.
@@ -164,7 +181,7 @@ impl Follower {
                 return None;
             }
             let at = self.missing_at(ctx, index)?;
-            let sends_at = at.max(self.held_until(ctx));
+            let sends_at = self.sends_at(ctx, at);
             if ctx.now < sends_at {
                 return Some(sends_at);
             }

@@ -85,6 +85,8 @@ pub(super) struct Follower {
     pub(super) cover_state: CoverState,
     /// No frame is covered before this, because a new leader is about to send those that are overdue.
     covers_from: Instant,
+    /// When the last frame of any other node arrived.
+    last_frame_at: Option<Instant>,
     pub(super) election: Election,
     /// The edition of the plan in the leader's last heartbeat.
     pub(super) edition: u64,
@@ -121,6 +123,7 @@ impl Follower {
             stale_sent_at: None,
             cover_state: CoverState::Listening,
             covers_from: now,
+            last_frame_at: None,
             election: Election::default(),
             edition: 0,
         }

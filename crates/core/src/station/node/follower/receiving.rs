@@ -91,6 +91,7 @@ impl Follower {
         if stands_in {
             self.election.handle_other_node();
         }
+        self.last_frame_at = Some(arrived);
         // Any packet of a frame suppresses covers of it (trace 11).
         if solo {
             if arrived.since(self.heard_at) < CLAIM_AFTER {
