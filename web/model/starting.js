@@ -19,6 +19,8 @@ import { withNote } from './text.js';
 const POLL_MS = 300;
 /** Long enough for a disk to spin up, and for a radio's server to time out. */
 const START_MS = 20000;
+/** A station pauses while it has no rooms. It resumes within this time once a room has moved to it. */
+const WAKE_MS = 2000;
 /** The problems that keep music from starting. */
 const DELAYING = ['radio_unreachable', 'station_waiting', 'songs_unavailable'];
 /** The problems with which a room plays nothing. */
@@ -55,18 +57,18 @@ export function reportStart(station, what) {
   return async (isAwaited, { note = '', undo, giveUp } = {}) => {
     notify(`Starting ${what}…`, undo);
     const { toast } = state;
-    const until = now() + START_MS;
+    const began = now();
     for (;;) {
       const queue = await readCurrent(station);
       if (latest.get(name) !== request) return;
       const isCurrent = queue?.songs.some(song => song.state === 'playing' && isAwaited(song));
-      if (isCurrent && (queue?.position_ms || queue?.paused)) {
+      if (queue && isCurrent && (queue.paused ? now() > began + WAKE_MS : queue.position_ms)) {
         const message = queue.paused ? `${what} is paused` : outcome(name, what);
         // The user may have done something else meanwhile, and have a message about that.
         if (request === requests && (!state.toast || state.toast === toast)) notify(withNote(message, note), undo);
         return;
       }
-      const isOverdue = now() > until;
+      const isOverdue = now() > began + START_MS;
       const problem = problemsOfStation(name).find(
         problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))),
       );

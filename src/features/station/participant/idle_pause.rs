@@ -21,8 +21,8 @@ const COMMAND_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct IdlePause {
     /// When a client last asked for sound by HTTP.
     streamed_at: Option<Instant>,
-    /// When this node last issued a pause or a resume.
-    commanded_at: Option<Instant>,
+    /// Whether this node's last command was a pause or a resume, and when it was issued.
+    commanded: Option<(bool, Instant)>,
 }
 
 impl Participant {
@@ -34,13 +34,6 @@ impl Participant {
     /// Pauses a host's station when its last listener has gone, and resumes any idle-paused station when a listener arrives. `has_room`
     /// returns whether the site has a room that is tuned to the station.
     pub(crate) fn watch_listeners(&mut self, has_room: impl Fn() -> bool, now: Instant) {
-        if self
-            .idle_pause
-            .commanded_at
-            .is_some_and(|at| now < at + COMMAND_TIMEOUT)
-        {
-            return;
-        }
         let member = &self.member;
         let has_listeners = || has_room() || self.hears_listeners(now);
         let node = member.engine.node();
@@ -52,8 +45,12 @@ impl Participant {
             _ if may_pause && plays_from_library(node) && !has_listeners() => true,
             _ => return,
         };
+        let is_pending = |(was_idle, at)| was_idle == is_idle && now < at + COMMAND_TIMEOUT;
+        if self.idle_pause.commanded.is_some_and(is_pending) {
+            return;
+        }
         let number = self.member.command_number();
-        self.idle_pause.commanded_at = Some(now);
+        self.idle_pause.commanded = Some((is_idle, now));
         self.member
             .engine
             .handle_command(number, Change::Idle(is_idle), now);
