@@ -6,7 +6,7 @@
 
 use minicbor::{Decode, Decoder, Encode};
 
-use crate::control::ControlError;
+use crate::control_error::ControlError;
 
 /// Appends the encoding of `value` to `bytes`.
 pub fn encode(value: &impl Encode<()>, mut bytes: Vec<u8>) -> Vec<u8> {

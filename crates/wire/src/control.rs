@@ -4,10 +4,10 @@
 //! messages are counted and dropped, so that a newer node on the same network cannot disturb an older one.
 
 use minicbor::{Decode, Encode};
-use thiserror::Error;
 
 use super::cbor;
 use super::command::{Change, Command, Done, Hush};
+pub use super::control_error::ControlError;
 use super::election::{
     Confirm, LeadRequest, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest,
     VoteResponse,
@@ -15,7 +15,7 @@ use super::election::{
 use super::ids::{FRAME_MICROS, FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId};
 use super::presence::{Goodbye, MAX_ABSENCES, Missing, Ping, Pong};
 use super::probe::{Probe, Time};
-use super::protocol::{Family, PROTOCOL};
+use super::protocol::Family;
 use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
@@ -274,46 +274,6 @@ pub struct Hello {
     /// copy in play order, so one id describes a playlist of any length, even to a node whose own list has been pruned or has grown.
     #[n(5)]
     pub held_to: Option<TrackId>,
-}
-
-/// The reason why a datagram on the control port was rejected.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum ControlError {
-    /// The datagram is empty.
-    #[error("empty control datagram")]
-    Empty,
-    /// It is of another protocol.
-    #[error("protocol {0} instead of {PROTOCOL}")]
-    Protocol(u8),
-    /// It exceeds the size limit.
-    #[error("control datagram of {0} bytes, more than {MAX_BYTES}")]
-    TooLong(usize),
-    /// Its variant is unknown to this release.
-    #[error("unknown control message {0}")]
-    Unknown(u32),
-    /// It cannot be decoded, or has trailing bytes.
-    #[error("malformed control message of {0} bytes")]
-    Malformed(usize),
-    /// A field is out of range, such as a name or title that is too long, or an index beyond 40 bits.
-    #[error("control message with {0} out of range")]
-    Range(&'static str),
-}
-
-impl ControlError {
-    /// The name of the counter for datagrams of another protocol.
-    pub const OTHER_PROTOCOL: &str = "control_version";
-
-    /// The name of the counter for this error.
-    pub const fn reason(&self) -> &'static str {
-        match self {
-            ControlError::Empty => "control_empty",
-            ControlError::Protocol(_) => ControlError::OTHER_PROTOCOL,
-            ControlError::TooLong(_) => "control_too_long",
-            ControlError::Unknown(_) => "control_unknown",
-            ControlError::Malformed(_) => "control_malformed",
-            ControlError::Range(_) => "control_range",
-        }
-    }
 }
 
 impl Message {

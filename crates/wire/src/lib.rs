@@ -29,6 +29,7 @@ pub mod block;
 pub mod cbor;
 pub mod command;
 pub mod control;
+mod control_error;
 pub mod directory;
 pub mod election;
 #[doc(hidden)]

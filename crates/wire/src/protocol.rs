@@ -4,7 +4,7 @@
 //! so its layout is the same in every protocol: the letters `LR`, a letter for the [`Family`], and the number. In a site datagram the six
 //! bytes of the site's id follow. RTP packets carry the number in a header element, and HTTP requests in [`HTTP_HEADER`].
 
-use crate::control::ControlError;
+use crate::control_error::ControlError;
 
 /// The protocol of this program. It rises only for a change that a reader cannot skip.
 pub const PROTOCOL: u8 = 2;

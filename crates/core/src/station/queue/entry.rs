@@ -15,6 +15,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::intent::Intent;
+use crate::station::random::Random;
 use lanradio_wire::apart::BEGINNING_FRAMES;
 use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::asset::{Asset, Joint};
@@ -34,6 +35,14 @@ pub const MAX_FRAMES: u64 = 1 << 32;
 pub struct EntryId(#[cbor(with = "minicbor::bytes")] pub [u8; 16]);
 
 impl EntryId {
+    /// The ids of a request's songs, which every node derives from the same seed.
+    pub fn sequence(seed: u64) -> impl Iterator<Item = EntryId> {
+        let mut random = Random::new(seed);
+        std::iter::repeat_with(move || {
+            EntryId((u128::from(random.bits()) << 64 | u128::from(random.bits())).to_be_bytes())
+        })
+    }
+
     /// The id under which an undo adds the song again. Its second half stays the same.
     pub fn restored(self) -> EntryId {
         EntryId((u128::from_be_bytes(self.0).wrapping_add(1 << 64)).to_be_bytes())

@@ -1,8 +1,7 @@
-//! What a song was added for, and the ids that derive from a request.
+//! What a song was added for, and the seeds that derive from a request.
 
 use minicbor::{Decode, Encode};
 
-use super::EntryId;
 use crate::station::random::Random;
 
 /// What the user who added a song has asked for. It never changes, and an undo keeps it.
@@ -32,7 +31,7 @@ pub struct RequestSeeds {
     pub command: u64,
     /// The seed of its songs' order, if they are shuffled.
     pub order: Option<u64>,
-    /// The seed of its songs' ids; see [`EntryId::sequence`].
+    /// The seed of its songs' ids; see [`EntryId::sequence`](super::EntryId::sequence).
     pub ids: u64,
 }
 
@@ -60,15 +59,5 @@ impl RequestSeeds {
             order,
             ids: random.seed(),
         }
-    }
-}
-
-impl EntryId {
-    /// The ids of a request's songs, which every node derives from the same seed.
-    pub fn sequence(seed: u64) -> impl Iterator<Item = EntryId> {
-        let mut random = Random::new(seed);
-        std::iter::repeat_with(move || {
-            EntryId((u128::from(random.bits()) << 64 | u128::from(random.bits())).to_be_bytes())
-        })
     }
 }
