@@ -45,7 +45,7 @@ fn music_is_picked_by_search_and_a_folder_is_not_taken_for_the_playlist_of_its_n
     );
     for (heading, name, play, shown) in [
         ("Playlists", "Jazz", "Jazz", "playlist Jazz"),
-        ("Folders", "Jazz", "Jazz/", "folder Jazz"),
+        ("Folders", "Jazz", "Jazz", "folder Jazz"),
         ("Folders", "Late", "Jazz/Late", "folder Jazz/Late"),
         ("Radios", "<i>Jazzy", "<i>Jazzy", "radio <i>Jazzy"),
         ("Songs", "Lullaby", "Lullaby", "song Lullaby"),

@@ -78,7 +78,7 @@ fn damaged_queue_is_reported_and_replaced_and_a_newer_one_is_left_alone() {
     cafe.cut_power();
     let name = cafe.cards[0].names("queues").remove(0);
     cafe.cards[0].contents().files.get_mut(&name).unwrap().1[30] ^= 1;
-    let newer = (2, b"future".to_vec());
+    let newer = (3, b"future".to_vec());
     cafe.cards[1]
         .contents()
         .files

@@ -141,7 +141,10 @@ fn paused_station_comes_back_paused_at_the_same_frame_with_its_repeat_mode() {
     cafe.world.run(10.0);
     cafe.change(|_| Change::Repeat(Repeat::One));
     cafe.change(|_| Change::Pause);
-    let (song, frame) = cafe.position(0);
+    let (song, _) = cafe.position(0);
+    // The room has also been given the hushed frames after this one.
+    let node = cafe.world[cafe.rooms[0]].member().engine.node();
+    let (_, frame) = node.plan().queue().cued().unwrap();
     for _ in 0..2 {
         cafe.cut_power();
         let room = cafe.boot(0);
@@ -150,7 +153,7 @@ fn paused_station_comes_back_paused_at_the_same_frame_with_its_repeat_mode() {
     cafe.change(|_| Change::Resume);
     cafe.world.run(130.0);
     let runs = cafe.world[cafe.rooms[0]].runs();
-    assert!(runs[0].1.abs_diff(frame) < 25, "{runs:?} after {frame}");
+    assert_eq!(runs[0].1, frame, "{runs:?}");
     assert_eq!(cafe.world[cafe.rooms[0]].songs(), [&song, &song]);
 }
 

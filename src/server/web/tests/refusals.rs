@@ -47,7 +47,7 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
     let track = "0".repeat(32);
     let much = "7".repeat(5_000);
     let cases = [
-        ("GET /nothing", "", 404, "GET /status"),
+        ("GET /nothing", "", 404, "openapi.json"),
         ("GET /plan/xyz", "", 404, "hexadecimal"),
         ("GET /tracks/12", "", 404, "GET /programme"),
         (&format!("GET /tracks/{track}?from=x"), "", 400, "from"),
@@ -75,7 +75,7 @@ fn every_refusal_says_in_json_what_is_wrong_and_what_to_do() {
             "content-length",
         ),
         ("no such request", "", 400, "GET /status"),
-        ("GET status", "", 404, "GET /status"),
+        ("GET status", "", 404, "openapi.json"),
         ("GET /status", "no header\r\n", 400, "GET /status"),
         ("GET /status", "content-length: x\r\n", 400, "GET /status"),
         ("GET /status", &many, 431, "8192 bytes"),
