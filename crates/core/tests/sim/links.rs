@@ -57,7 +57,9 @@ fn clocks_stay_within_2_ms_through_ten_minutes_of_a_full_queue_on_any_link() {
 #[test]
 #[ignore = "slow"]
 fn rooms_with_half_a_megabit_each_take_over_without_a_gap() {
-    for seed in seeds(24, 240) {
+    // In these runs there is a gap if later heirs stand beside the first.
+    let rival_candidates = [77, 123, 155, 160, 216, 217];
+    for seed in seeds(24, 240).chain(rival_candidates) {
         let mut world = World::new(seed);
         let sender = world.add_sender(&Feed::of(&[1_500, 6_000]));
         world.run_for(2 * SECOND);

@@ -48,7 +48,7 @@ const NOT_NAMED: Duration = Duration::from_millis(200);
 const NO_QUEUE: Duration = Duration::from_secs(3);
 /// The least wait before music replaces live sound. A short outage of the network is more likely than the death of the source.
 pub(in crate::station) const LIVE_GRACE: Duration = Duration::from_secs(1);
-/// How long a candidate yields to a better one: long enough for that one to request votes.
+/// How long a node yields to a candidate: long enough for that one to request votes, or to be heard as the leader.
 const GIVES_WAY: Duration = Duration::from_millis(60);
 
 /// One follower's attempts to replace its leader.
@@ -86,10 +86,10 @@ pub(in crate::station) enum Outcome {
 
 #[derive(Debug, Default)]
 enum Phase {
-    /// The node has not stood since it last heard the leader.
+    /// The node has neither stood nor yielded since it last heard the leader.
     #[default]
     Idle,
-    /// A round has failed or was abandoned.
+    /// A round has failed or was abandoned, or the node yields to another candidate.
     Resting {
         until: Instant,
     },
@@ -217,19 +217,23 @@ impl Election {
         }
     }
 
-    /// Yields to another candidate whose request this node has granted. `rank` is this node's own.
+    /// Yields to another candidate to which this node has granted a vote, or a pre-vote if that candidate ranks before `rank`.
+    ///
+    /// Two candidates would fill a slow link with their requests, and could both win. With a quorum they would split the vote, and their
+    /// voters would stay bound for longer than covers last.
     pub(in crate::station) fn handle_granted(
         &mut self,
         request: &VoteRequest,
         rank: usize,
         now: Instant,
     ) {
-        let is_pre_voting =
-            matches!(&self.phase, Phase::Asking(ballot) if ballot.round == Round::PreVote);
-        if request.round != Round::PreVote {
-            self.abandon_round();
-        } else if is_pre_voting && request.quorum > 1 && usize::from(request.rank) < rank {
-            // Two candidates would split the vote, and with a quorum their voters stay bound for longer than covers last.
+        let has_asked_for_votes = match &self.phase {
+            Phase::Idle | Phase::Resting { .. } => false,
+            Phase::Asking(ballot) => ballot.round != Round::PreVote,
+            Phase::Won { .. } => true,
+        };
+        let is_better = usize::from(request.rank) < rank;
+        if request.round != Round::PreVote || is_better && !has_asked_for_votes {
             self.rest(now + GIVES_WAY);
         }
     }
@@ -246,7 +250,7 @@ impl Election {
         self.wake_at
     }
 
-    /// True if the node has stood since it last heard the leader.
+    /// True if the node has stood or yielded since it last heard the leader.
     pub(in crate::station) fn has_begun(&self) -> bool {
         !matches!(self.phase, Phase::Idle)
     }
