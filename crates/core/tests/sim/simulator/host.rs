@@ -175,7 +175,7 @@ pub(crate) enum Heard {
     Concealed(FrameIndex),
     /// The frame was played muted.
     Hushed(FrameIndex),
-    /// Playback restarts at a frame that the player had already decided.
+    /// The player has rewound, and playback restarts at another frame than the next.
     Rewound,
     /// Playback has ended.
     OffAir,
@@ -324,9 +324,9 @@ impl Host {
             }
             Decision::Conceal { index, .. } => self.heard.push(Heard::Concealed(*index)),
             Decision::TunedIn { first } => {
-                let is_later = |heard: &Heard| matches!(heard, Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) if index >= first);
+                let is_elsewhere = |heard: &Heard| matches!(heard, Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) if index.plus(1) != *first);
                 let has_rewound = std::mem::take(&mut self.watch.has_rewound);
-                if has_rewound && self.heard.last().is_some_and(is_later) {
+                if has_rewound && self.heard.last().is_some_and(is_elsewhere) {
                     self.heard.push(Heard::Rewound);
                 }
             }
