@@ -28,8 +28,6 @@ const MAX_TIMES_PER_SECOND: usize = 500;
 const JUMP_US: u64 = 30_000;
 /// The number of consecutive probes that must report a jump.
 const JUMP_PROBES: u32 = 4;
-/// The number of machines that must report a jump. With only one, either clock could be wrong.
-const MIN_WITNESSES: usize = 2;
 /// A follower's report expires after this time, or after [`REPORT_INTERVALS`] of its probe intervals if that is longer.
 const REPORT_LIFETIME: Duration = Duration::from_secs(15);
 /// How many probe intervals a follower's report lasts at least.
@@ -262,7 +260,8 @@ impl Clock {
             streaks.values().filter(agrees).count()
         };
         let apart = count(1).max(count(-1));
-        apart >= MIN_WITNESSES && 2 * apart > streaks.len()
+        // The leader counts for its own clock. Otherwise two equal camps would depose each other's leaders for ever.
+        2 * apart > streaks.len() + 1
     }
 }
 

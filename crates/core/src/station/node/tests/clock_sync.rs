@@ -269,8 +269,9 @@ fn probe_flood_is_rate_limited_and_starves_no_other_node() {
 fn leader_resigns_if_most_nodes_report_that_its_clock_jumped() {
     // The clock error in ms that each of three nodes reports, the number of probes from each, and whether the leader resigns.
     for (apart_ms, probes, resigns) in [
-        ([40, 40, 0], 4, true),
-        ([40, 40, 0], 3, false),
+        ([40, 40, 40], 4, true),
+        ([40, 40, 40], 3, false),
+        ([40, 40, 0], 20, false),
         ([-40, -40, -40], 4, true),
         ([40, 0, 0], 20, false),
         ([20, 20, 20], 20, false),
