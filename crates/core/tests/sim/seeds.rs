@@ -286,6 +286,12 @@ fn regression_seeds_break_no_invariant() {
     let two_endings = run(1_799_099_653_389);
     // A frozen leader wakes beside a solo room. Probes would correct its clock too late, after the room has rewound.
     let wakes_behind = run(1_799_140_000_531);
+    // A room rewinds for a paused leader while its own is frozen. That one wakes and wins, so the room tunes in at a later frame.
+    let rewinds_in_vain = run(1_799_099_672_397);
+    // After a partition, two machines have one clock and two another.
+    let equal_camps = run(1_799_099_683_335);
+    // A room that hears only a peer's repairs loses that peer too, and leads alone.
+    let only_repairs = run(1_799_099_673_679);
     let others = [
         lost_song,
         rejoins,
@@ -297,6 +303,9 @@ fn regression_seeds_break_no_invariant() {
         false_witness,
         two_endings,
         wakes_behind,
+        rewinds_in_vain,
+        equal_camps,
+        only_repairs,
     ];
     for world in leaves_twice.into_iter().chain(others) {
         let seed = world.seed;

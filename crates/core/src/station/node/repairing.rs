@@ -43,10 +43,18 @@ impl Node {
             .numbering
             .index(packet.element.index_high, packet.seq);
         let view = (&self.repair_view(), &self.ctx.session.roster);
-        self.ctx
-            .session
-            .repair
-            .handle_repair((from, index), group, view, self.ctx.now)
+        let repaired =
+            self.ctx
+                .session
+                .repair
+                .handle_repair((from, index), group, view, self.ctx.now);
+        // A room that gets its music only by repairs must not take over at a frame that it has already played.
+        if repaired != Repaired::Refused
+            && self.is_of_leader(packet.element.term, packet.element.plan)
+        {
+            self.ctx.session.history.insert(index);
+        }
+        repaired
     }
 
     /// Handles a subscriber's request for frames. The first `granted` of them are within its own budget.
