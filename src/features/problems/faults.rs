@@ -106,7 +106,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
         Cause::ClockUncertain => of_room(
             Code::OutOfStep,
-            format!("{name} may be out of step, because its network is too busy or slow to keep its clock right"),
+            format!("{name} may be out of step, because its network is too busy to keep its clock right"),
             "stop large downloads, and use a cable or move it closer to the Wi-Fi",
         ),
         Cause::DeviceDropouts => of_room(

@@ -180,7 +180,7 @@ fn room_that_cannot_know_its_time_to_10_ms_says_so() {
     world.run(15.0);
     world.assert_listed(&[]);
     world.run(15.0);
-    let text = "attic may be out of step, because its network is too busy or slow to keep its clock right.";
+    let text = "attic may be out of step, because its network is too busy to keep its clock right.";
     world.assert_listed(&[(Code::OutOfStep, text)]);
     let has_warned = |room: Id| world[room].warnings().concat().contains("out of step");
     assert_eq!([attic, porch].map(has_warned), [true, false]);

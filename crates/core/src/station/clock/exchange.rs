@@ -218,9 +218,11 @@ impl Clock {
         self.sync.clock().filter(|_| self.sync.is_sure(now))
     }
 
-    /// The most that the current clock can be off the leader's; `None` without a leader or an estimate.
+    /// The most that the current clock can be off the leader's, beyond half the shortest round trip; `None` without a leader or an
+    /// estimate.
     pub(in crate::station) fn uncertainty(&self, now: Instant) -> Option<Duration> {
-        self.leader.and(self.sync.uncertainty(now))
+        let total = self.leader.and(self.sync.uncertainty(now))?;
+        Some(total.saturating_sub(self.sync.least_uncertainty()))
     }
 
     /// The estimate with its error.

@@ -20,7 +20,7 @@ impl Node {
     /// The most that this follower's station clock can be off its leader's, however the delay divides between the two directions. `None`
     /// for a leader, without a leader, and before its first answer.
     ///
-    /// It is at least half the shortest round trip, and can be much more in the first seconds.
+    /// It leaves out half the shortest round trip, since a long but steady path is no sign of an error. It can be large in the first seconds.
     pub fn clock_uncertainty(&self) -> Option<Duration> {
         let Role::Following(follower) = &self.role else {
             return None;

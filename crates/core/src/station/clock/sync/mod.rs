@@ -361,6 +361,11 @@ impl Sync {
         Some(Duration::from_micros(error_us as u64))
     }
 
+    /// The part of the uncertainty that even an idle path has, because its two directions cannot be measured apart.
+    pub(in crate::station) fn least_uncertainty(&self) -> Duration {
+        Duration::from_micros((self.path.shortest_us() / 2.0) as u64)
+    }
+
     /// The clock to lead with from `now` on. It continues the playout map without a step, and no longer slews. An uncertain skew is shrunk
     /// towards zero, so that errors do not accumulate over a quick succession of leaders.
     ///

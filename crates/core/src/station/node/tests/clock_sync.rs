@@ -125,7 +125,7 @@ fn only_a_follower_with_an_estimate_has_an_uncertainty() {
     assert_eq!(bench.node.clock_uncertainty(), None);
     follow(&mut bench, START + Duration::from_secs(10));
     let uncertainty = bench.node.clock_uncertainty().expect("known");
-    assert!((MS / 2..MS).contains(&uncertainty), "{uncertainty:?}");
+    assert!(uncertainty < MS / 2, "{uncertainty:?}");
 }
 
 #[test]
