@@ -1,12 +1,8 @@
 //! Warnings about an edit of the timetable whose effect may surprise its author.
 
-use std::collections::BTreeSet;
-
-use jiff::{SignedDuration, Timestamp};
-
 use super::situation::Situation;
 use crate::reporting::monitor::problem::list;
-use lanradio_timetable::{Action, DayType, Edge, Rule, RuleId, Times, Timetable};
+use lanradio_timetable::{DayType, Rule, RuleId, Times, Timetable};
 
 /// A warning about a new rule whose effect may surprise its author.
 pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
@@ -49,20 +45,6 @@ pub(crate) fn of_idle_rules(rules: &[&Rule]) -> String {
         _ => "check its dates, or assign its day type with lanradio schedule day".into(),
     };
     format!("this is not due within a year; {remedy}")
-}
-
-/// Warns if one of these rules is playing music, because nothing will stop it once the rule is gone.
-pub(crate) fn of_ended_rules(table: &Timetable, now: Timestamp, ids: &[RuleId]) -> Option<String> {
-    let plays = |rule: &Rule| ids.contains(&rule.id) && matches!(rule.action, Action::Play { .. });
-    let until = now.checked_add(SignedDuration::from_hours(24)).ok()?;
-    let mut seen = BTreeSet::new();
-    let mut next_events = table
-        .between(now, until, plays)
-        .filter(|one| seen.insert(one.rule.id));
-    next_events.any(|one| one.edge == Edge::End).then(|| {
-        "the rule's music continues, and no longer ends by itself; stop it with lanradio pause"
-            .into()
-    })
 }
 
 /// Names the disabled rules that were enabled by adding them again.

@@ -184,7 +184,7 @@ fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume
 
 #[test]
 #[ignore = "slow"]
-fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
+fn commands_skip_a_host_and_a_disabled_rule_ends_its_music() {
     let studio = studio();
     let _hall = main_room(&studio, "--library music");
     wait_until("the scan", || {
@@ -198,7 +198,12 @@ fn commands_skip_a_host_and_warn_that_a_disabled_rule_keeps_playing() {
         studio.run("alarm --clear").exits(0);
     }
     let line = format!("schedule disable {}", id.as_str().unwrap());
-    studio.run(&line).exits(0).says(&["lanradio pause"]);
+    studio.run(&line).exits(0);
+    wait_until("the pause", || {
+        let queue = studio.run("queue --station bar --json");
+        queue.code() == Some(0)
+            && serde_json::from_slice::<Value>(&queue.stdout).unwrap()["paused"] == true
+    });
 }
 
 #[test]

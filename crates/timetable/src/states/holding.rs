@@ -49,7 +49,16 @@ impl State {
             is_span: false,
             boundary: at,
             at,
-            id: hash(&self.id),
+            id: hash(&(self.id, self.at.as_microsecond())),
+        }
+    }
+
+    /// Whether this state takes the place of a span that has ended. Music with a single time from before the span does not return.
+    pub(super) fn holds_after(&self, span: &State) -> bool {
+        match self.action {
+            None => false,
+            Some(Action::Play { .. }) => self.is_span || self.at >= span.at,
+            Some(_) => true,
         }
     }
 

@@ -49,7 +49,7 @@ pub struct States {
     volume: RoomVolume,
     stations: Vec<Station>,
     returns: Returns,
-    /// `None` while no rule is for music or volume.
+    /// `None` while there is no scheduled music or volume.
     idle: Option<Idle>,
     /// There is input that [`States::advance`] has not seen.
     has_new_input: bool,
@@ -102,7 +102,8 @@ impl States {
             self.table = Arc::clone(table);
             self.list_stations();
             let mut actions = table.rules.iter().map(|rule| &rule.action);
-            has_rules = actions.any(|action| !matches!(action, Action::Announce(_)));
+            has_rules = !self.stations.is_empty()
+                || actions.any(|action| matches!(action, Action::Volume(_)));
         }
         let rules = Snapshot {
             table,
@@ -213,7 +214,8 @@ impl States {
             .field(document, station)
     }
 
-    /// Rebuilds the list of stations. Disabled rules count too, so that a station notices when one is enabled.
+    /// Rebuilds the list of stations. Disabled rules count too, so that a station notices when one is enabled. A station whose
+    /// last rule is gone stays until it has ended that rule's span.
     fn list_stations(&mut self) {
         let names = self.table.rules.iter().filter_map(station_of);
         let names: BTreeSet<&str> = names.collect();
@@ -227,5 +229,7 @@ impl States {
                 self.stations.push(station);
             }
         }
+        let unfinished = earlier.into_iter().filter(Station::has_span_to_end);
+        self.stations.extend(unfinished.take(MAX_STATIONS));
     }
 }

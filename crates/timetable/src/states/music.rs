@@ -134,6 +134,11 @@ impl Station {
         self.due_at
     }
 
+    /// Whether the station is within a span, or has yet to apply the end of one.
+    pub(super) fn has_span_to_end(&self) -> bool {
+        self.tracker.state().is_some_and(|state| state.is_span) || self.progress.need.is_some()
+    }
+
     /// Whether the music should wait until the library has been scanned.
     pub(super) fn waits_for_scan(&self) -> bool {
         self.progress.attempts <= MAX_SCAN_ATTEMPTS
@@ -156,7 +161,9 @@ impl Station {
         let time = rules.time;
         let was_running = self.tracker.known_for().is_some();
         let keep = |rule: &Rule| plays_on(rule, &self.name);
-        if self.tracker.follow(rules, keep) {
+        let is_chosen =
+            |mark| Source::read(surroundings.document, &self.name, mark) == Source::Chosen;
+        if self.tracker.follow(rules, keep, is_chosen) {
             let is_fresh = self
                 .tracker
                 .state()

@@ -1,7 +1,7 @@
 //! The state of one room's volume or one station's music, and whether it has yet to be applied.
 //!
-//! A state is due if it is later than the one that was applied last. Removing a rule, or setting the clock back a little, therefore does
-//! not apply anything again.
+//! A state is due if it is later than the one that was applied last. Setting the clock back a little therefore does not apply anything
+//! again. Neither does removing a rule, unless that ends its span.
 
 use std::ops::Range;
 
@@ -45,9 +45,9 @@ enum Cause {
     Time,
     /// Its rule was enabled, or names another kind of music, so it is due even if it was applied before.
     Enabling,
-    /// A special day, the zone or a move of the room has opened or closed a span. It is due even if it is older than the mark.
+    /// An edit or a move of the room has opened or closed a span. It is due even if it is older than the mark.
     Shift,
-    /// The previous rule was removed or disabled, or still holds from a different boundary. Nothing is applied.
+    /// The previous rule is gone and has left nothing to end, or it still holds from a different boundary. Nothing is applied.
     Harmless,
 }
 
@@ -66,7 +66,14 @@ impl Tracker {
     }
 
     /// Works out the state of the rules that `keep` accepts. Returns whether it has changed.
-    pub(super) fn follow(&mut self, rules: Snapshot<'_>, keep: impl Fn(&Rule) -> bool) -> bool {
+    ///
+    /// `is_overridden` says whether somebody has replaced what was applied with this mark, so that it need not end with its rule.
+    pub(super) fn follow(
+        &mut self,
+        rules: Snapshot<'_>,
+        keep: impl Fn(&Rule) -> bool,
+        is_overridden: impl Fn(Mark) -> bool,
+    ) -> bool {
         let Snapshot { table, time, .. } = rules;
         let is_known = self
             .known_for
@@ -80,14 +87,18 @@ impl Tracker {
         self.known_for = Some(time..next_boundary(table, time, &keep));
         let old = self.state.take();
         let mut new = holding(table, time, &keep);
-        // Without this, a span whose day has become a holiday would never end.
-        if let Some(old) = &old
-            && is_edited
-            && old.is_span
-            && is_in_force(old, table)
-            && new.as_ref().is_none_or(|new| new.action.is_none())
+        let is_in_effect = |old: &State| {
+            self.mark
+                .is_some_and(|mark| mark.id == old.id && !is_overridden(mark))
+        };
+        let open_span = old.as_ref().filter(|old| {
+            is_edited && old.is_span && (is_in_force(old, table) || is_in_effect(old))
+        });
+        // Without this, a span would never end if its rule is gone, or its day has become a holiday.
+        if let Some(span) = open_span
+            && new.as_ref().is_none_or(|new| !new.holds_after(span))
         {
-            new = Some(old.cut_short(time));
+            new = Some(span.cut_short(time));
         }
         let id = |state: &Option<State>| state.as_ref().map(|state| state.id);
         let both = old.as_ref().zip(new.as_ref());
@@ -97,7 +108,13 @@ impl Tracker {
             let was_applied = self.is_done || self.mark.map(|mark| mark.id) == id(&old);
             self.is_done = false;
             self.cause = if is_edited {
-                Cause::of_edit(old.as_ref(), new.as_ref(), was_applied, rules)
+                Cause::of_edit(
+                    old.as_ref(),
+                    new.as_ref(),
+                    was_applied,
+                    open_span.is_some(),
+                    rules,
+                )
             } else {
                 Cause::Time
             };
@@ -171,11 +188,12 @@ impl Tracker {
 }
 
 impl Cause {
-    /// The kind of edit that has replaced the state `old` with `new`.
+    /// The kind of edit that has replaced the state `old` with `new`. `must_end` is true if `old` is a span that has to be ended.
     fn of_edit(
         old: Option<&State>,
         new: Option<&State>,
         was_applied: bool,
+        must_end: bool,
         Snapshot { table, time, .. }: Snapshot<'_>,
     ) -> Cause {
         // A node that was cut off learns of a removal and an addition together.
@@ -184,7 +202,9 @@ impl Cause {
         match (old, new) {
             (Some(old), Some(new)) if was_applied && is_alike(old, new) => Cause::Harmless,
             (_, Some(new)) if is_fresh(new, time) => Cause::Enabling,
-            (Some(old), _) if !is_in_force(old, table) && !is_replaced(old) => Cause::Harmless,
+            (Some(old), _) if !must_end && !is_in_force(old, table) && !is_replaced(old) => {
+                Cause::Harmless
+            }
             (_, Some(new)) if is_shift(old, new) => Cause::Shift,
             _ => Cause::Time,
         }

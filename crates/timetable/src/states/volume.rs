@@ -51,7 +51,7 @@ impl RoomVolume {
         };
         rules.is_edited |= has_moved;
         let was_running = self.tracker.known_for().is_some();
-        self.tracker.follow(rules, keep);
+        self.tracker.follow(rules, keep, |_| false);
         let key = Mark::volume_key(speaker.id);
         if surroundings.keeps_volume && self.tracker.mark().is_none() {
             self.tracker
@@ -84,7 +84,7 @@ impl RoomVolume {
         let state = match self.tracker.state() {
             Some(state) if is_due => state.clone(),
             Some(state) if state.is_span => return,
-            // The span's rule was removed or moved, so its end will not come. A room that was off has probably missed that end.
+            // The span's rule was removed or moved while this room was off, so the room has missed its end.
             _ => {
                 outputs.extend(before.filter(|_| !was_running).map(Output::Volume));
                 return self.tracker.forget_detail();

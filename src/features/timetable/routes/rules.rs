@@ -11,8 +11,8 @@ use crate::api::request;
 use crate::features::library::request::Added;
 use crate::features::timetable::arguments::{RuleFields, first_zone, unadopted_zone};
 use crate::features::timetable::report::Done;
-use crate::features::timetable::request::{EditTimetable, GetTimetable, Trial, TryRule};
-use crate::features::timetable::warnings;
+use crate::features::timetable::request::{EditTimetable, Trial, TryRule};
+
 use lanradio_timetable::{Edit, Rule, RuleId};
 
 /// These commands name their rules by id, so a rule's label or music selects nothing.
@@ -117,8 +117,7 @@ impl Command for RemoveRules {
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let ids = parse_ids(&self.rules)?;
-        let warning = warning_of_end(&cx, &ids).await?;
-        edit(&cx, Edit::RemoveRules(ids), warning).await
+        edit(&cx, Edit::RemoveRules(ids), None).await
     }
 }
 
@@ -155,8 +154,7 @@ impl Command for DisableRules {
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
         let ids = parse_ids(&self.rules)?;
-        let warning = warning_of_end(&cx, &ids).await?;
-        edit(&cx, Edit::EnableRules(ids, false), warning).await
+        edit(&cx, Edit::EnableRules(ids, false), None).await
     }
 }
 
@@ -229,10 +227,4 @@ fn parse_ids(ids: &[String]) -> HttpResult<Vec<RuleId>> {
         ));
     }
     ids.iter().map(|id| Ok(id.parse()?)).collect()
-}
-
-/// A warning if one of these rules is in force now.
-async fn warning_of_end(cx: &Context<EditTimetable>, ids: &[RuleId]) -> HttpResult<Option<String>> {
-    let (table, now) = cx.client.call(GetTimetable).await?;
-    Ok(now.and_then(|now| warnings::of_ended_rules(&table, now, ids)))
 }

@@ -1,7 +1,7 @@
 //! Tests of scheduled music, such as a café's opening hours.
 
 use super::{Failure, Fate, Site, play};
-use crate::states::{MusicKind, ShuffledLoop};
+use crate::states::{MusicKind, ShuffledLoop, Source};
 use crate::{Action, DayType};
 use lanradio_core::site::Radio;
 
@@ -97,7 +97,7 @@ fn a_new_rule_applies_at_once_but_its_past_end_does_not() {
 }
 
 #[test]
-fn removing_or_disabling_a_rule_leaves_the_music_alone() {
+fn removing_or_disabling_a_rule_ends_its_span() {
     let mut site = cafe();
     site.add("12:30-13:30", play("folk"));
     site.add("13:00-16:00", play("rock"));
@@ -106,10 +106,44 @@ fn removing_or_disabling_a_rule_leaves_the_music_alone() {
         &["1 12:30:00 0 plays folk", "1 13:00:00 0 plays rock"],
     );
     site.edit(|table| drop(table.rules.pop()));
-    site.expect("1 14:10", &[]);
+    site.expect("1 14:10", &["1 14:00:03 0 plays jazz"]);
     site.boot(0);
     site.expect("1 17:00", &[]);
     site.change(0, |rule| rule.is_enabled = false);
+    site.expect("2 12:00", &["1 17:00:00 0 pauses"]);
+}
+
+#[test]
+fn removing_the_last_rule_pauses_its_music_and_last_nights_music_does_not_return() {
+    for has_single_time in [false, true] {
+        let mut site = cafe();
+        if has_single_time {
+            site.add("mon 23:30", play("lullabies"));
+        }
+        site.run("2 12:00");
+        site.log.clear();
+        site.edit(|table| drop(table.rules.remove(0)));
+        site.expect("2 13:00", &["2 12:00:00 0 pauses"]);
+        site.boot(0);
+        site.expect("3 13:00", &[]);
+    }
+}
+
+#[test]
+fn removing_a_rule_leaves_music_that_was_started_by_hand() {
+    let mut site = cafe();
+    let (key, value) = Source::Chosen.field(&site.nodes[0].document, "").unwrap();
+    site.write(0, key, value);
+    site.expect("1 12:10", &[]);
+    site.edit(|table| table.rules.clear());
+    site.expect("2 12:00", &[]);
+
+    let mut site = Site::new(1, "1 07:00", &[("08:00-23:00", play("missing"))]);
+    site.failure = Some(Failure::Unavailable("no such music".into()));
+    site.by_hand(Fate::Playing);
+    site.run("1 08:01");
+    site.log.clear();
+    site.edit(|table| table.rules.clear());
     site.expect("2 12:00", &[]);
 }
 
@@ -117,9 +151,11 @@ fn removing_or_disabling_a_rule_leaves_the_music_alone() {
 fn enabling_a_rule_applies_it_again() {
     let mut site = cafe();
     site.change(0, |rule| rule.is_enabled = false);
-    site.expect("1 13:00", &[]);
+    site.expect("1 13:00", &["1 12:00:00 0 pauses"]);
     site.change(0, |rule| rule.is_enabled = true);
     site.expect("1 14:00", &["1 13:00:00 0 plays jazz"]);
+    site.change(0, |rule| rule.is_enabled = false);
+    site.expect("1 15:00", &["1 14:00:00 0 pauses"]);
 }
 
 #[test]

@@ -67,8 +67,21 @@ fn edit_that_closes_at_once_brings_the_room_back() {
 }
 
 #[test]
+fn disabling_the_open_hours_brings_the_room_back() {
+    let mut site = cafe();
+    site.run("1 16:00");
+    site.change(0, |rule| rule.is_enabled = false);
+    assert_eq!(returns(&mut site, "1 17:00"), ["1 16:00:00"]);
+}
+
+#[test]
 fn room_stays_while_its_home_has_no_opening_hours() {
     let mut site = cafe();
+    // The home plays chosen music, so disabling its rule ends nothing.
+    let (key, value) = crate::states::Source::Chosen
+        .field(&site.nodes[0].document, "")
+        .unwrap();
+    site.write(0, key, value);
     site.run("1 16:00");
     site.change(0, |rule| rule.is_enabled = false);
     assert!(!has_opening_hours(&site.table, "", Some(at("1 16:00"))));

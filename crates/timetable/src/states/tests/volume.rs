@@ -66,7 +66,7 @@ fn a_change_by_hand_survives_edits_clock_steps_and_the_restart_of_a_resident() {
 }
 
 #[test]
-fn removing_a_span_leaves_the_volume_alone_and_forgets_the_earlier_one() {
+fn removing_a_span_restores_the_volume_from_before_it() {
     let rules = [("08:00-10:00", Volume(50)), ("09:00-12:00", Volume(20))];
     let mut site = Site::new(1, "1 07:00", &rules);
     site.expect(
@@ -74,12 +74,25 @@ fn removing_a_span_leaves_the_volume_alone_and_forgets_the_earlier_one() {
         &["1 08:00:00 0 volume 50", "1 09:00:00 0 volume 20"],
     );
     site.edit(|table| drop(table.rules.pop()));
-    site.expect("1 11:30", &[]);
+    site.expect("1 11:30", &["1 11:00:00 0 volume 100"]);
     site.boot(0);
-    site.expect(
-        "2 11:00",
-        &["2 08:00:00 0 volume 50", "2 10:00:00 0 volume 20"],
-    );
+    site.expect("2 09:00", &["2 08:00:00 0 volume 50"]);
+    site.edit(|table| table.rules.clear());
+    site.expect("3 11:00", &["2 09:00:00 0 volume 100"]);
+}
+
+#[test]
+fn disabling_a_span_returns_to_the_rule_that_still_covers_the_time() {
+    for outer in ["08:00-20:00", "08:00"] {
+        let rules = [(outer, Volume(50)), ("09:00-12:00", Volume(20))];
+        let mut site = Site::new(1, "1 07:00", &rules);
+        site.expect(
+            "1 11:00",
+            &["1 08:00:00 0 volume 50", "1 09:00:00 0 volume 20"],
+        );
+        site.change(1, |rule| rule.is_enabled = false);
+        site.expect("1 13:00", &["1 11:00:00 0 volume 50"]);
+    }
 }
 
 #[test]
