@@ -22,6 +22,10 @@ const PROCESS_ID: &str = "pid";
 
 /// Finds or creates the folder for the node with this label. It blocks.
 pub(crate) fn claim(state: &Path, label: &Label) -> Folder {
+    // The site's document holds the passwords of radios. A disk that is read-only or has no modes must still be usable.
+    if let Err(error) = lanradio_sys::system::files::make_private_folder(state) {
+        tracing::debug!(%error, "cannot make the state folder private");
+    }
     let mut known: Vec<_> = existing(state)
         .into_iter()
         .filter_map(|path| {
@@ -156,6 +160,20 @@ mod tests {
         let running = [start(&state, "HDMI", None), start(&state, "USB", None)];
         assert_eq!([&running[0].1, &running[1].1], ["2", "1"]);
         assert_eq!(start(&state, "USB", None).1, "3", "the first is in use");
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn state_folder_that_was_open_to_other_users_is_closed() {
+        use std::os::unix::fs::PermissionsExt;
+        let state = Scratch::new("slots-private");
+        fs::create_dir_all(&state.0).unwrap();
+        fs::set_permissions(&state.0, PermissionsExt::from_mode(0o755)).unwrap();
+        start(&state, "USB", Some("bar"));
+        assert_eq!(
+            fs::metadata(&state.0).unwrap().permissions().mode() & 0o777,
+            0o700
+        );
     }
 
     #[test]

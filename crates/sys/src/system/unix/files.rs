@@ -5,7 +5,7 @@ use std::fs::{DirEntry, File, OpenOptions};
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -149,6 +149,12 @@ pub fn private() -> OpenOptions {
     let mut options = File::options();
     options.write(true).create_new(true).mode(0o600);
     options
+}
+
+/// Creates a folder if it is missing, and closes it to other users.
+pub fn make_private_folder(path: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(path)?;
+    std::fs::set_permissions(path, PermissionsExt::from_mode(0o700))
 }
 
 /// Creates a temporary file for this process. Also returns a path by which it can be reopened for as long as it is open.

@@ -133,6 +133,11 @@ pub fn private() -> OpenOptions {
     options
 }
 
+/// Creates a folder if it is missing. Like a [`private`] file, it inherits its permissions.
+pub fn make_private_folder(path: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(path)
+}
+
 /// Creates a file that is deleted when its last handle closes. Also returns a path by which it can be reopened until then.
 pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     let file = private()
