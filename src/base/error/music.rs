@@ -22,6 +22,9 @@ pub enum MusicError {
     /// Only pictures, texts, and folders and playlists without music were named.
     #[error("there is no music in {}: name a music file, or a folder that contains music files", name(.0))]
     NoMusic(PathBuf),
+    /// A folder is nested more deeply than this many levels.
+    #[error("cannot search {}: it is nested more than {} folders deep; name that folder itself", name(.0), .1)]
+    TooDeep(PathBuf, usize),
     /// A folder, a playlist or a cue sheet cannot be read.
     #[error("cannot read {}: {source}", name(path))]
     Unreadable {

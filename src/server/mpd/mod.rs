@@ -21,7 +21,7 @@ mod station;
 mod track;
 mod view;
 
-use std::io;
+use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::rc::Rc;
 use std::time::Duration;
@@ -36,6 +36,7 @@ use crate::server::backend::Backend;
 use connection::MpdConnection;
 use interpreter::Interpreter;
 use link::Link;
+use protocol::{Ack, AckCode, GREETING};
 use station::Station;
 
 /// MPD's default port.
@@ -126,8 +127,10 @@ async fn serve(listener: TcpListener, backend: Backend) {
         // The node knows its members by their IPv4 addresses, but a socket on `[::]` reports those as IPv4-mapped.
         from.set_ip(from.ip().to_canonical());
         pending_connections.evict_if_full().await;
-        // A connection over the limit is closed at once.
         let Some(admission) = limiter.admit(from.ip()) else {
+            if let Err(error) = refuse(stream) {
+                tracing::trace!(%error, %from, "cannot explain a refusal to an MPD client");
+            }
             continue;
         };
         let station = Rc::clone(&station);
@@ -139,6 +142,15 @@ async fn serve(listener: TcpListener, backend: Backend) {
             }
         });
     }
+}
+
+/// Closes a connection over the limit without waiting. Clients show an error only as the answer to a command, so the greeting comes first.
+fn refuse(stream: tokio::net::TcpStream) -> io::Result<()> {
+    let why = format!(
+        "too many MPD connections: lanradio takes {MAX_CONNECTIONS}, and half of those from one address; close other MPD clients"
+    );
+    let response = GREETING.to_owned() + &Ack::new(AckCode::System, why).line(0, "");
+    stream.into_std()?.write_all(response.as_bytes())
 }
 
 #[cfg(test)]

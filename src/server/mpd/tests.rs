@@ -352,6 +352,12 @@ fn protocol_violation_or_excess_connection_is_disconnected() {
     let mut refused = TestClient(BufReader::new(
         TcpStream::connect(scene.server.local_addr()).unwrap(),
     ));
+    assert!(refused.line().starts_with("OK MPD "));
+    assert!(
+        refused
+            .line()
+            .starts_with("ACK [52@0] {} too many MPD connections")
+    );
     assert_eq!(refused.line(), "");
     drop(clients);
 }

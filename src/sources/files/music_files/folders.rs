@@ -136,7 +136,12 @@ impl Walk<'_> {
     fn visit(&mut self, folder: &Path, real: &Path) -> Result<(), MusicError> {
         self.budget.spend_folder()?;
         let is_cycle = self.ancestors.iter().any(|above| above == real.as_os_str());
-        if is_cycle || self.ancestors.len() == MAX_DEPTH {
+        if is_cycle {
+            return Ok(());
+        }
+        if self.ancestors.len() == MAX_DEPTH {
+            self.problems
+                .add(MusicError::TooDeep(folder.to_owned(), MAX_DEPTH));
             return Ok(());
         }
         let children = self.children(real)?;

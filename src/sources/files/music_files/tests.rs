@@ -599,3 +599,13 @@ fn address_with_one_slash_is_an_address() {
     let found = find(&["http:/u:secret@host/a".into()]).unwrap().files;
     assert_eq!(found[0].path.to_str(), Some("http://u:secret@host/a"));
 }
+
+#[test]
+fn music_that_is_nested_too_deeply_is_refused_with_the_limit() {
+    let song = |folders: usize| format!("{}song.mp3", "a/".repeat(folders));
+    assert!(Shelf::with(&[&song(MAX_DEPTH)]).find(&["a"]).is_ok());
+    let error = Shelf::with(&[&song(MAX_DEPTH + 1)])
+        .find(&["a"])
+        .unwrap_err();
+    assert!(error.contains("more than 32 folders deep"), "{error}");
+}
