@@ -4,10 +4,10 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 use super::args::schedule::ScheduleArgs;
 use super::args::{
-    AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyAction,
-    KeyArgs, LibraryAction, LibraryArgs, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs,
-    PlaybackArgs, QueueArgs, RelayArgs, RemoveArgs, RepeatArgs, RepeatMode, RoomArg, SdpArgs,
-    SearchArgs, SeekArgs, SendArgs, SetupArgs, StatusArgs, VolumeArgs,
+    AddArgs, AnnounceArgs, BridgeArgs, CommonArgs, DevicesArgs, DismissArgs, DoctorArgs, KeyArgs,
+    LibraryAction, LibraryArgs, ListArgs, ListenArgs, MoveArgs, PlainArgs, PlayArgs, PlaybackArgs,
+    QueueArgs, RelayArgs, RemoveArgs, RepeatArgs, RepeatMode, RoomArg, SdpArgs, SearchArgs,
+    SeekArgs, SendArgs, SetupArgs, StatusArgs, VolumeArgs,
 };
 use super::io::{print, print_report, with_client};
 use super::node::{self, network_config};
@@ -380,7 +380,7 @@ pub(super) fn run(
         ),
         Command::Stations(args) => print(&stations::run(config, args.json, console)?),
         Command::Key(args) => print(&command::run(
-            args.action.unwrap_or(KeyAction::Show).into(),
+            args.action.map_or(command::Action::Create, Into::into),
             args.common.key_file.clone(),
             console,
         )?),

@@ -16,6 +16,8 @@ use lanradio_wire::keys::Password;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Print the passphrase, creating one if there is none.
+    Create,
+    /// Print the passphrase.
     Show,
     /// Prompt for a passphrase, and store it in place of all others.
     Enter,
@@ -45,14 +47,19 @@ pub fn run(
         key_file::find().filter(|found| action != Action::Enter || key_file::read(found).is_ok())
     };
     let path = path.or_else(found).map_or_else(key_file::of_user, Ok)?;
-    let is_new = action == Action::Enter || action == Action::Show && !path.exists();
+    let is_new = action == Action::Enter || action == Action::Create && !path.exists();
+    if action == Action::Show && !path.exists() {
+        return Err(AppError::Refused(
+            "this computer has no passphrase; enter your building's with `lanradio key enter`, or create one with `lanradio key`".into(),
+        ));
+    }
     let before = (!is_new).then(|| key_file::read(&path)).transpose()?;
     let (first, second) = before
         .map(|before| (before.first, before.second))
         .unwrap_or_default();
 
     let (first, second, next_step) = match (action, second) {
-        (Action::Show, _) if !is_new => return Ok(first + "\n"),
+        (Action::Show | Action::Create, _) if !is_new => return Ok(first + "\n"),
         (Action::Next, Some(second)) => return Ok(second + "\n"),
         (Action::Password(of), second) => {
             if matches!(of, Password::Api | Password::Mpd) {
@@ -66,7 +73,7 @@ pub fn run(
                     .into(),
             ));
         }
-        (Action::Show, _) => (
+        (Action::Show | Action::Create, _) => (
             key_file::draw()?,
             None,
             "To use it, enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
@@ -100,7 +107,7 @@ pub fn run(
     let phrases = Phrases { first, second };
     store(&path, &phrases, console)?;
     cached(&phrases)?;
-    if action == Action::Show {
+    if action == Action::Create {
         console.note(&format!("created a new passphrase, because this computer had none. If your building already has one, show it with `{SHOW_PASSPHRASE}` on one of its computers, and type it here with `lanradio key enter`"));
     }
     console.note(&format!(
@@ -108,7 +115,7 @@ pub fn run(
         path.display()
     ));
     Ok(match action {
-        Action::Show | Action::Next => phrases.second.unwrap_or(phrases.first) + "\n",
+        Action::Create | Action::Next => phrases.second.unwrap_or(phrases.first) + "\n",
         Action::Switch => phrases.first + "\n",
         _ => String::new(),
     })

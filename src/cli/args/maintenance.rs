@@ -25,7 +25,7 @@ pub struct KeyArgs {
 /// The actions of `key`.
 #[derive(Clone, Copy, Debug, Subcommand)]
 pub(in crate::cli) enum KeyAction {
-    /// Print the passphrase; create one if there is none.
+    /// Print the passphrase.
     #[command(before_help = examples(&[("key show", "the words to enter on other computers")]))]
     Show,
     /// Enter the passphrase that the other computers use.
