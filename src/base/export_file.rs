@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use super::atomic_file::{own_temporary, write_and_rename};
+use super::file_kind::FileKind;
 use lanradio_sys::system::files::{private, write_all_at};
 use lanradio_sys::system::users::inherit_access;
 
@@ -19,8 +20,14 @@ pub(crate) enum Readers {
     Default,
 }
 
-/// Creates or replaces the file at `path`, following links. A pipe or a device is simply written to. The folder must exist.
-pub(crate) fn write(path: &Path, contents: &[u8], readers: Readers) -> io::Result<()> {
+/// Creates the file at `path` or replaces one of the same `kind`, following links. A pipe or a device is simply written to. The folder must exist.
+pub(crate) fn write(
+    path: &Path,
+    contents: &[u8],
+    kind: FileKind,
+    readers: Readers,
+) -> io::Result<()> {
+    kind.check(path)?;
     match fs::metadata(path) {
         Ok(old) if old.is_file() => replace(path, &old, contents),
         Err(error) if error.kind() == ErrorKind::NotFound => create(path, contents, readers),

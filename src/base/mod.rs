@@ -11,6 +11,7 @@ pub mod error;
 pub mod event_loop;
 pub mod events;
 pub(crate) mod export_file;
+pub(crate) mod file_kind;
 pub mod key;
 pub(crate) mod settings_text;
 pub(crate) mod stall_timer;

@@ -89,7 +89,7 @@ pub(crate) trait Speaker: ClipPlayer {
     fn is_closed(&self) -> bool;
     /// The next change of the sound device.
     fn poll_notice(&mut self) -> Option<Notice>;
-    /// The next failure of the output, such as a full disk. Call it once a second.
+    /// The next warning about the output, such as a full disk. Call it once a second.
     fn poll_failure(&mut self) -> Option<String>;
     /// Makes the next block the last one, which fades out.
     fn leave(&mut self);

@@ -5,13 +5,17 @@
 //!
 //! The format is RIFF/WAVE, PCM, 48 kHz, 16 bit, stereo, with a 44-byte header. Sizes have 32 bits, so at 4 GiB (6.2 hours) the recording
 //! continues in `NAME-2.wav`.
+//!
+//! A recording never replaces anything. An earlier one of the same name becomes `NAME-old-1.wav`, and any other file is refused.
 
-use std::fs::File;
+use std::fmt::Display;
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::BLOCK_SAMPLES;
 pub use crate::base::error::output::WavError;
+use crate::base::file_kind::FileKind;
 use lanradio_sys::shares;
 use lanradio_sys::system::files;
 
@@ -29,6 +33,17 @@ const SAMPLE_RATE: u32 = 48_000;
 const CHANNELS: u16 = 2;
 const SAMPLE_BITS: u16 = 16;
 
+/// A recording has exactly our header, apart from its two sizes.
+const KIND: FileKind = FileKind {
+    name: "a recording",
+    matches: |head| {
+        let ours = header(0);
+        [0..4, 8..40]
+            .into_iter()
+            .all(|part| head.get(part.clone()) == ours.get(part))
+    },
+};
+
 /// A WAV file that grows by blocks.
 pub struct WavFile {
     first_path: PathBuf,
@@ -36,20 +51,20 @@ pub struct WavFile {
     part: u32,
     max_file_bytes: u64,
     opener: Opener,
-    store: Box<dyn Store>,
+    /// `None` until the current part has been created.
+    store: Option<Box<dyn Store>>,
     data_bytes: u64,
     /// The number of blocks dropped since a write failed; `None` while writing works.
     dropped: Option<u32>,
     bytes: Vec<u8>,
+    /// The new name of an earlier recording, until that has been reported.
+    set_aside: Option<PathBuf>,
 }
 
 /// The file operations that the writer needs, as a trait so that tests can make them fail.
 trait Store: Send {
     fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()>;
     fn truncate(&mut self, length: u64) -> io::Result<()>;
-
-    /// Whether the file has no contents, so that overwriting it loses nothing.
-    fn is_empty(&self) -> io::Result<bool>;
 }
 
 type Opener = fn(&Path) -> Result<Box<dyn Store>, WavError>;
@@ -62,18 +77,14 @@ impl Store for File {
     fn truncate(&mut self, length: u64) -> io::Result<()> {
         self.set_len(length)
     }
-
-    fn is_empty(&self) -> io::Result<bool> {
-        Ok(self.metadata()?.len() == 0)
-    }
 }
 
 impl WavFile {
-    /// Creates `path` with the header of an empty recording. An existing file is left intact until there is a block to write, since none
+    /// Creates `path` with the header of an empty recording. An earlier recording keeps the name until there is a block to write, since none
     /// may come. A new part begins at `max_file_bytes`, which includes the header and is capped at [`MAX_FILE_BYTES`].
     ///
     /// # Errors
-    /// If its folder is missing, it is not a regular file, or it cannot be created.
+    /// If its folder is missing, something other than a recording has that name, or it cannot be created.
     pub fn create(path: &Path, max_file_bytes: u64) -> Result<WavFile, WavError> {
         with_timeout(path, move |path| {
             WavFile::create_in(path, max_file_bytes, open_file)
@@ -81,7 +92,12 @@ impl WavFile {
     }
 
     fn create_in(path: &Path, max_file_bytes: u64, opener: Opener) -> Result<WavFile, WavError> {
-        let store = begin(path, opener)?;
+        check_path(path)?;
+        let store = if has_sound(path) {
+            None
+        } else {
+            Some(begin(path, opener)?)
+        };
         Ok(WavFile {
             first_path: path.to_owned(),
             path: path.to_owned(),
@@ -93,12 +109,22 @@ impl WavFile {
             data_bytes: 0,
             dropped: None,
             bytes: Vec::with_capacity(BLOCK_BYTES as usize),
+            set_aside: None,
         })
     }
 
     /// The file that is being written.
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// A message for the user, once after each earlier recording that has been renamed.
+    pub fn take_renaming(&mut self) -> Option<String> {
+        let renamed = self.set_aside.take()?;
+        Some(format!(
+            "the earlier recording is now {}",
+            renamed.display()
+        ))
     }
 
     /// Whether the last block could not be written, or was dropped.
@@ -115,7 +141,8 @@ impl WavFile {
                 return Ok(());
             }
         }
-        let result = self.roll_over_if_full().and_then(|()| self.append(block));
+        self.roll_over_if_full();
+        let result = self.append(block);
         match (&result, self.dropped) {
             (Ok(()), _) => self.dropped = None,
             (Err(_), None) => self.dropped = Some(0),
@@ -124,36 +151,37 @@ impl WavFile {
         result
     }
 
-    fn roll_over_if_full(&mut self) -> Result<(), WavError> {
-        if HEADER_BYTES + self.data_bytes + BLOCK_BYTES <= self.max_file_bytes {
-            return Ok(());
+    fn roll_over_if_full(&mut self) {
+        if HEADER_BYTES + self.data_bytes + BLOCK_BYTES > self.max_file_bytes {
+            self.part += 1;
+            self.path = with_suffix(&self.first_path, self.part);
+            self.store = None;
+            self.data_bytes = 0;
         }
-        let path = part_path(&self.first_path, self.part + 1);
-        self.store = begin(&path, self.opener)?;
-        self.path = path;
-        self.part += 1;
-        self.data_bytes = 0;
-        Ok(())
     }
 
     fn append(&mut self, block: &[i16; BLOCK_SAMPLES]) -> Result<(), WavError> {
+        let store = match &mut self.store {
+            Some(store) => store,
+            store @ None => {
+                check_path(&self.path)?;
+                if has_sound(&self.path) {
+                    self.set_aside = Some(set_aside(&self.path)?);
+                }
+                store.insert(begin(&self.path, self.opener)?)
+            }
+        };
         self.bytes.clear();
         self.bytes
             .extend(block.iter().flat_map(|sample| sample.to_le_bytes()));
         let end = HEADER_BYTES + self.data_bytes;
-        let emptied = match self.data_bytes {
-            0 => empty(&mut *self.store),
-            _ => Ok(()),
-        };
-        let written = emptied.and_then(|()| self.store.write_all_at(&self.bytes, end));
-        let written = written.and_then(|()| {
-            self.store
-                .write_all_at(&header(self.data_bytes + BLOCK_BYTES), 0)
-        });
+        let written = store
+            .write_all_at(&self.bytes, end)
+            .and_then(|()| store.write_all_at(&header(self.data_bytes + BLOCK_BYTES), 0));
         if let Err(source) = written {
             // If these fail too, the file is still valid, because its header does not cover the partial block.
-            let _ = self.store.write_all_at(&header(self.data_bytes), 0);
-            let _ = self.store.truncate(end);
+            let _ = store.write_all_at(&header(self.data_bytes), 0);
+            let _ = store.truncate(end);
             return Err(WavError::Write {
                 path: self.path.clone(),
                 source,
@@ -169,14 +197,35 @@ impl WavFile {
     }
 }
 
-/// Opens `path`, and gives it an empty header if it is new.
+/// Whether the recording at `path` is more than a header.
+fn has_sound(path: &Path) -> bool {
+    fs::metadata(path).is_ok_and(|old| old.len() > HEADER_BYTES)
+}
+
+/// Renames the recording at `path`, and returns its new name. A link stays, and its target is renamed.
+fn set_aside(path: &Path) -> Result<PathBuf, WavError> {
+    let rename = || {
+        let old = if path.is_symlink() {
+            fs::canonicalize(path)?
+        } else {
+            path.to_owned()
+        };
+        let mut names =
+            (1..=u32::MAX).map(|number| with_suffix(&old, format_args!("old-{number}")));
+        let free = names.find(|name| name.symlink_metadata().is_err());
+        let free = free.ok_or(io::ErrorKind::AlreadyExists)?;
+        fs::rename(&old, &free).map(|()| free)
+    };
+    rename().map_err(|source| WavError::Occupied {
+        path: path.to_owned(),
+        source,
+    })
+}
+
+/// Opens `path` as an empty recording.
 fn begin(path: &Path, opener: Opener) -> Result<Box<dyn Store>, WavError> {
     let mut store = opener(path)?;
-    let begun = match store.is_empty() {
-        Ok(true) => empty(&mut *store),
-        Ok(false) => Ok(()),
-        Err(error) => Err(error),
-    };
+    let begun = store.write_all_at(&header(0), 0);
     begun.map_err(|source| WavError::Create {
         path: path.to_owned(),
         source,
@@ -184,16 +233,10 @@ fn begin(path: &Path, opener: Opener) -> Result<Box<dyn Store>, WavError> {
     Ok(store)
 }
 
-/// Resets the file to an empty recording.
-fn empty(store: &mut dyn Store) -> io::Result<()> {
-    store.write_all_at(&header(0), 0)?;
-    store.truncate(HEADER_BYTES)
-}
-
 /// Checks that a WAV file can be created at `path`, as far as that is possible without touching it.
 ///
 /// # Errors
-/// If its folder is missing, or the path names something other than a regular file.
+/// If its folder is missing, or the path names something other than a recording.
 pub fn check(path: &Path) -> Result<(), WavError> {
     with_timeout(path, check_path)
 }
@@ -211,8 +254,12 @@ fn with_timeout<T: Send + 'static>(
 }
 
 fn check_path(path: &Path) -> Result<(), WavError> {
-    if let Ok(metadata) = std::fs::metadata(path) {
-        refuse_special(path, &metadata)
+    if let Ok(metadata) = fs::metadata(path) {
+        refuse_special(path, &metadata)?;
+        KIND.check(path).map_err(|source| WavError::Occupied {
+            path: path.to_owned(),
+            source,
+        })
     } else if let Some(folder) = missing_folder(path) {
         Err(WavError::NoFolder {
             path: path.to_owned(),
@@ -229,7 +276,6 @@ fn open_file(path: &Path) -> Result<Box<dyn Store>, WavError> {
         path: path.to_owned(),
         source,
     };
-    check_path(path)?;
     // Open without blocking, in case a FIFO has taken the name since the check.
     let file = files::never_waiting()
         .write(true)
@@ -241,7 +287,7 @@ fn open_file(path: &Path) -> Result<Box<dyn Store>, WavError> {
     Ok(Box::new(file))
 }
 
-fn refuse_special(path: &Path, metadata: &std::fs::Metadata) -> Result<(), WavError> {
+fn refuse_special(path: &Path, metadata: &fs::Metadata) -> Result<(), WavError> {
     if metadata.is_file() {
         return Ok(());
     }
@@ -264,9 +310,9 @@ fn missing_folder(path: &Path) -> Option<PathBuf> {
 }
 
 /// `a.wav` → `a-2.wav`.
-fn part_path(first: &Path, part: u32) -> PathBuf {
+fn with_suffix(first: &Path, suffix: impl Display) -> PathBuf {
     let mut name = first.file_stem().unwrap_or_default().to_owned();
-    name.push(format!("-{part}"));
+    name.push(format!("-{suffix}"));
     if let Some(extension) = first.extension() {
         name.push(".");
         name.push(extension);
@@ -373,14 +419,46 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn longer_file_of_that_name_is_overwritten_when_there_is_sound() {
+    fn earlier_recordings_and_their_parts_are_renamed_unless_they_are_empty() {
         let folder = Folder::new();
         let path = folder.path("a.wav");
-        std::fs::write(&path, vec![7; 100_000]).unwrap();
-        let mut wav = WavFile::create(&path, MAX_FILE_BYTES).unwrap();
-        assert_eq!(std::fs::read(&path).unwrap(), vec![7; 100_000]);
+        let record = |values: &[i16]| {
+            let mut wav = WavFile::create(&path, HEADER_BYTES + BLOCK_BYTES).unwrap();
+            let mut messages = Vec::new();
+            for value in values {
+                wav.write_block(&block(*value)).unwrap();
+                messages.extend(wav.take_renaming());
+            }
+            messages.into_iter().next()
+        };
+        assert_eq!(record(&[]), None);
+        assert_eq!(record(&[1, 2]), None);
+        assert_eq!(record(&[]), None);
+        assert!(record(&[3, 4]).unwrap().ends_with("a-old-1.wav"));
+        assert!(record(&[5]).unwrap().ends_with("a-old-2.wav"));
+        for (name, value) in [
+            ("a-old-1", 1),
+            ("a-2-old-1", 2),
+            ("a-old-2", 3),
+            ("a-2", 4),
+            ("a", 5),
+        ] {
+            assert_eq!(samples(&folder.path(&format!("{name}.wav"))), block(value));
+        }
+    }
+
+    #[test]
+    fn next_part_does_not_replace_a_file_of_another_kind() {
+        let folder = Folder::new();
+        fs::write(folder.path("a-2.wav"), "a song").unwrap();
+        let mut wav = WavFile::create(&folder.path("a.wav"), 0).unwrap();
         wav.write_block(&block(1)).unwrap();
-        assert_eq!(samples(&path), block(1));
+        let error = wav.write_block(&block(2)).unwrap_err().to_string();
+        assert!(
+            error.contains("a-2.wav") && error.contains("is not a recording"),
+            "{error}"
+        );
+        assert_eq!(fs::read(folder.path("a-2.wav")).unwrap(), b"a song");
     }
 
     #[test]
@@ -415,7 +493,7 @@ pub(crate) mod tests {
             ("d.x/a", "d.x/a-2"),
             ("/d/a.b.wav", "/d/a.b-2.wav"),
         ] {
-            assert_eq!(part_path(Path::new(first), 2), Path::new(second));
+            assert_eq!(with_suffix(Path::new(first), 2), Path::new(second));
         }
     }
 
@@ -459,10 +537,6 @@ pub(crate) mod tests {
 
         fn truncate(&mut self, length: u64) -> io::Result<()> {
             self.0.set_len(length)
-        }
-
-        fn is_empty(&self) -> io::Result<bool> {
-            Store::is_empty(&self.0)
         }
     }
 

@@ -28,6 +28,7 @@ mod library;
 mod live_line;
 mod members;
 mod mpd;
+mod outputs;
 mod picks;
 mod playing;
 mod playlists;

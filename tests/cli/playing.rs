@@ -246,24 +246,6 @@ fn loop_plays_again_and_again_until_it_is_stopped() {
 
 #[test]
 #[ignore = "slow"]
-fn existing_file_is_overwritten() {
-    let studio = Studio::new();
-    let samples = studio.tone("a.wav", 300, 440.0);
-    fs::write(studio.path("out.wav"), vec![0x55; 1_000_000]).unwrap();
-    let listener = studio.listener("listen --output file:out.wav --once");
-    studio.run("send a.wav").exits(0);
-    listener.finish().exits(0);
-    let bytes = fs::read(studio.path("out.wav")).unwrap();
-    assert_eq!(blocks(&studio.recording("out.wav")), frames_of(samples));
-    assert!(
-        bytes.len() < 200_000,
-        "nothing of the old file is left: {} bytes",
-        bytes.len()
-    );
-}
-
-#[test]
-#[ignore = "slow"]
 fn file_is_valid_at_every_moment_and_after_sigkill() {
     let studio = Studio::new();
     studio.tone("a.wav", 20_000, 440.0);

@@ -56,12 +56,13 @@ fn missing_folder_is_refused_before_joining() {
 #[test]
 fn wrong_interface_leaves_an_existing_recording_alone() {
     let studio = Studio::new();
-    fs::write(studio.path("kept.wav"), b"an evening").unwrap();
+    let evening = testkit::sound::wav(48_000, &[1_000; 9_600], &[]);
+    fs::write(studio.path("kept.wav"), &evening).unwrap();
     studio
         .run("listen --interface nope0 --output file:kept.wav --timeout 500ms")
         .exits(3)
         .says(&["nope0"]);
-    assert_eq!(fs::read(studio.path("kept.wav")).unwrap(), b"an evening");
+    assert_eq!(fs::read(studio.path("kept.wav")).unwrap(), evening);
 }
 
 #[test]

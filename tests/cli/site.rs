@@ -202,11 +202,11 @@ fn new_backup_is_private_and_a_replaced_one_keeps_its_link_and_mode() {
     studio.run("site export link").exits(0);
     assert_eq!(mode(), 0o600);
 
-    fs::write(&file, "old").unwrap();
+    fs::write(&file, r#"{"lanradio_site": 3}"#).unwrap();
     fs::set_permissions(&file, PermissionsExt::from_mode(0o640)).unwrap();
     studio.run("site export link").exits(0);
     assert!(link.is_symlink() && mode() == 0o640);
-    assert!(fs::read_to_string(&file).unwrap().contains("lanradio_site"));
+    assert!(fs::read_to_string(&file).unwrap().contains("speakers"));
     studio.run("site export typo/site.json").exits(1);
     assert!(!studio.has("typo"));
     let piped = studio.run("site export /dev/stdout").exits(0).stdout;

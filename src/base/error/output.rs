@@ -77,6 +77,14 @@ pub enum WavError {
         /// The kind of object that has this name.
         what: &'static str,
     },
+    /// The path names a file that is no recording, or one that cannot be renamed.
+    #[error("cannot create {path}: {source}; choose another name")]
+    Occupied {
+        /// The file.
+        path: PathBuf,
+        /// Why it has to stay.
+        source: io::Error,
+    },
     /// The file could not be created.
     #[error("cannot create {path}: {source}")]
     Create {

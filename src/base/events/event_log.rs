@@ -9,9 +9,20 @@ use std::fs::File;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use crate::base::file_kind::FileKind;
 use lanradio_sys::Written;
 use lanradio_sys::shares;
 use lanradio_sys::system::files::{self, until_writable};
+
+/// A log may begin with half a line, if a tool has shortened it.
+const KIND: FileKind = FileKind {
+    name: "an event log",
+    matches: |head| {
+        let text = String::from_utf8_lossy(head);
+        let mut lines = text.lines().take(2);
+        lines.any(|line| line.starts_with('{') && line.contains("\"event\":"))
+    },
+};
 
 /// An open event log.
 #[derive(Debug)]
@@ -57,12 +68,13 @@ impl EventLog {
     /// Opens `path` for appending, creating it; `-` is stdout.
     ///
     /// # Errors
-    /// If it cannot be opened for appending.
+    /// If it cannot be opened for appending, or is a file of another kind.
     pub fn open(path: &Path) -> Result<EventLog, EventLogError> {
         let opened = if path == Path::new("-") {
             files::file_of(io::stdout())
         } else {
             shares::run(path, |path| {
+                KIND.check(path)?;
                 files::never_waiting().append(true).create(true).open(path)
             })
         };
@@ -139,6 +151,7 @@ fn remedy(path: &Path, source: &io::Error) -> String {
         None if files::has_no_reader(source) => {
             " (this FIFO has no reader: start the reader first)".into()
         }
+        None if source.kind() == ErrorKind::AlreadyExists => "; choose another file".into(),
         None => " (see --events)".into(),
     }
 }
@@ -164,12 +177,15 @@ mod tests {
     fn lines_are_appended_to_an_existing_file() {
         let folder = Folder::new();
         let path = folder.path("events.jsonl");
-        std::fs::write(&path, "old\n").unwrap();
+        std::fs::write(&path, "{\"event\":1}\n").unwrap();
         for text in ["one", "two"] {
             let mut log = EventLog::open(&path).unwrap();
             assert_eq!(log.write_line(text).unwrap(), Written::Done);
         }
-        assert_eq!(std::fs::read_to_string(&path).unwrap(), "old\none\ntwo\n");
+        assert_eq!(
+            std::fs::read_to_string(&path).unwrap(),
+            "{\"event\":1}\none\ntwo\n"
+        );
     }
 
     #[test]

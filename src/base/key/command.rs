@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::base::console::Console;
 use crate::base::error::AppError;
-use crate::base::key::key_file::{self, Phrases};
+use crate::base::key::key_file::{self, KeyError, Phrases};
 use crate::base::key::passphrase::cached;
 use crate::base::key::user_copy;
 use lanradio_sys::system::advice::{AS_ADMINISTRATOR, SHOW_PASSPHRASE};
@@ -42,6 +42,11 @@ pub fn run(
     path: Option<PathBuf>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
+    if let Some(path) = path.as_ref().filter(|_| action == Action::Enter) {
+        key_file::KIND
+            .check(path)
+            .map_err(|error| KeyError::Write(path.clone(), error))?;
+    }
     // `enter` uses a per-user key file if the system's is unreadable.
     let found = || {
         key_file::find().filter(|found| action != Action::Enter || key_file::read(found).is_ok())

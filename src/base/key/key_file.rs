@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use crate::base::atomic_file;
 pub use crate::base::error::key::KeyError;
+use crate::base::file_kind::FileKind;
 use lanradio_media::text::as_text;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_sys::shares;
@@ -20,6 +21,17 @@ pub(crate) const NAME: &str = "lanradio.key";
 const MAX_BYTES: u64 = 4_096;
 /// The placeholder credential that systemd passes to the services if the system has no key file.
 const NO_CREDENTIAL: &[u8] = b"#";
+
+/// Any short text with at most two passphrases could be a key file.
+pub(super) const KIND: FileKind = FileKind {
+    name: "a key file",
+    matches: |head| {
+        let text = as_text(head);
+        head.len() as u64 <= MAX_BYTES
+            && text.chars().all(|c| c.is_whitespace() || !c.is_control())
+            && text.lines().filter_map(normalize).count() <= 2
+    },
+};
 
 /// 7,772 words, one a line. Six of them have 77 bits of entropy.
 const WORDS: &str = include_str!("../../../assets/words.txt");

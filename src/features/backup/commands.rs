@@ -50,7 +50,7 @@ pub(crate) fn export(
         ))
     };
     // A backup can hold the passwords of radios.
-    export_file::write(path, text.as_bytes(), Readers::Owner)
+    export_file::write(path, text.as_bytes(), file::KIND, Readers::Owner)
         .map(|()| String::new())
         .map_err(cannot)
 }

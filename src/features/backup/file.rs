@@ -10,8 +10,10 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::contents::Contents;
 use super::values;
+use crate::base::file_kind::FileKind;
 use lanradio_catalog::{FormerSong, MAX_FORMER_SONGS};
 use lanradio_core::site::{MAX_FIELDS, Saved, TIMETABLE_TABLES};
+use lanradio_media::text::as_text;
 use lanradio_timetable::Timetable;
 use lanradio_timetable::sounds::{MAX_COPIES, Recording};
 use lanradio_wire::clip;
@@ -19,6 +21,15 @@ use lanradio_wire::site::{Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Value};
 
 /// The largest backup: full playlists and a full timetable, and the sounds in base64.
 pub(super) const MAX_BACKUP_BYTES: usize = 64 << 20;
+
+/// Every backup begins with its version, but a shell may have saved it in any encoding.
+pub(super) const KIND: FileKind = FileKind {
+    name: "a backup of a site",
+    matches: |head| {
+        let text = as_text(head);
+        text.trim_start().starts_with('{') && text.contains("\"lanradio_site\"")
+    },
+};
 
 const FORMAT: u32 = 3;
 const LEFT_OUT: &str = "left_out";

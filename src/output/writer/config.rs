@@ -34,7 +34,7 @@ impl OutputConfig {
     /// Checks that the output can probably be opened, before a station is joined for it. It changes nothing.
     ///
     /// # Errors
-    /// If the file's folder is missing, or its path names something other than a file.
+    /// If the file's folder is missing, or its path names something other than a recording.
     pub fn check(&self) -> Result<(), AppError> {
         match self {
             OutputConfig::File(path) => Ok(wav::check(path)?),

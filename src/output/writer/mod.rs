@@ -58,6 +58,8 @@ enum Report {
     Failed(String),
     /// Writing works again.
     Recovered,
+    /// An earlier recording has been renamed, as this message says.
+    Renamed(String),
     /// The reader of standard output has gone.
     Closed,
     /// Everything is written.
@@ -130,7 +132,8 @@ impl Output {
                 let write = move |block: &Block| {
                     let had_failed = file.has_failed();
                     match file.write_block(block) {
-                        Ok(()) => (had_failed && !file.has_failed()).then_some(Report::Recovered),
+                        Ok(()) if had_failed && !file.has_failed() => Some(Report::Recovered),
+                        Ok(()) => file.take_renaming().map(Report::Renamed),
                         Err(error) => Some(Report::Failed(error.to_string())),
                     }
                 };
@@ -403,7 +406,7 @@ impl Output {
         self.dropped_blocks += u64::from(self.is_stalled);
     }
 
-    /// The next failure that has not been reported yet.
+    /// The next failure, or renaming of an earlier recording, that has not been reported yet.
     pub fn poll_failure(&mut self) -> Option<String> {
         if self.take_new_hole() {
             return Some(HOLE_WARNING.into());
@@ -419,6 +422,7 @@ impl Output {
                     self.failed = false;
                     self.reported_hole = true;
                 }
+                Ok(Report::Renamed(text)) => return Some(text),
                 Ok(Report::Closed) => self.closed = true,
                 Ok(Report::Done) => {}
                 Err(TryRecvError::Empty | TryRecvError::Disconnected) => return None,
@@ -449,15 +453,17 @@ impl Output {
             Sink::File(_) => Some(Duration::MAX),
             Sink::Pipe(_) => Some(DRAIN_TIMEOUT),
         };
+        let mut renaming = None;
         while let Some(timeout) = drain_timeout {
             match self.reports.recv_timeout(timeout) {
                 Ok(Report::Failed(text)) => unreported = Some(text),
+                Ok(Report::Renamed(text)) => renaming = Some(text),
                 Ok(Report::Closed | Report::Recovered) => {}
                 Ok(Report::Done) | Err(_) => break,
             }
         }
         let has_failed = self.failed || self.reported_hole || unreported.is_some();
-        (has_failed, unreported)
+        (has_failed, unreported.or(renaming))
     }
 }
 

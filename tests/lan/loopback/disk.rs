@@ -71,12 +71,18 @@ fn export_to_a_full_disk_keeps_the_previous_file() {
     let disk = SmallDisk::at(&studio);
     let _room = studio.listener("listen --output null --resident");
     studio.run("schedule add 08:00 --announce bell").exits(0);
-    fs::write(studio.path("small/old"), "last week's").unwrap();
+    let exports = ["site export small/site", "schedule export small/rules"];
+    let read = || ["small/site", "small/rules"].map(|name| fs::read(studio.path(name)).unwrap());
+    for line in exports {
+        studio.run(line).exits(0);
+    }
+    let before = read();
+    studio.run("schedule add 09:00 --announce bell").exits(0);
     disk.fill();
-    for line in ["site export small/old", "schedule export small/old"] {
-        studio.run(line).exits(1).says(&["small/old", "space"]);
-        assert_eq!(fs::read(studio.path("small/old")).unwrap(), b"last week's");
-        assert_eq!(fs::read_dir(studio.path("small")).unwrap().count(), 2);
+    for line in exports {
+        studio.run(line).exits(1).says(&["small/", "space"]);
+        assert_eq!(read(), before);
+        assert_eq!(fs::read_dir(studio.path("small")).unwrap().count(), 3);
     }
 }
 

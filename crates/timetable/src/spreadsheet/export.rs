@@ -37,6 +37,15 @@ pub fn write(rules: &[Rule]) -> Vec<u8> {
     [BYTE_ORDER_MARK, &text].concat().into_bytes()
 }
 
+/// Whether a text begins like an export, which a spreadsheet program may have saved again with its own separators and quotes.
+pub fn is_export(text: &str) -> bool {
+    let header = text.lines().next().unwrap_or_default();
+    let cells = header
+        .split([',', ';', '\t'])
+        .map(|cell| cell.trim_matches('"'));
+    cells.take(2).eq(HEADER.into_iter().take(2))
+}
+
 fn cells(rule: &Rule) -> [String; 13] {
     let day_type = rule.when.day_type().map_or(ANY_TYPE, DayType::as_str);
     let days = rule.when.days().to_string();

@@ -25,7 +25,7 @@ mod workbook;
 use crate::refusal::Refusal;
 use crate::rule::Rule;
 
-pub use export::write;
+pub use export::{is_export, write};
 pub use rules::Defaults;
 
 /// The size of the largest file. An export of a full timetable fits.

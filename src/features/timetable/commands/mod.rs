@@ -22,12 +22,20 @@ use super::routes::{EXPORT, LOG, Period, SCHEDULE};
 use crate::api::command::Command;
 use crate::base::error::AppError;
 use crate::base::export_file::{self, Readers};
+use crate::base::file_kind::FileKind;
 use crate::network::client::CommandClient;
 use crate::reporting::monitor::problem::Problem;
 use days::Day;
+use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
+use lanradio_timetable::spreadsheet;
 use lanradio_wire::directory::is_same_name;
 use requests::{discard_sounds, edit, name_of, now, refusal, report, upload_sound, warn_of_edit};
+
+const EXPORTED: FileKind = FileKind {
+    name: "an exported timetable",
+    matches: |head| spreadsheet::is_export(&as_text(head)),
+};
 
 /// What a command line asks for.
 #[derive(Debug, PartialEq)]
@@ -267,7 +275,7 @@ fn export(client: &mut CommandClient<'_>, file: Option<&Path>) -> Result<String,
     let Some(file) = file.filter(|file| file.as_os_str() != "-") else {
         return Ok(String::from_utf8_lossy(&bytes).into_owned());
     };
-    export_file::write(file, &bytes, Readers::Default).map_err(|error| {
+    export_file::write(file, &bytes, EXPORTED, Readers::Default).map_err(|error| {
         let file = file.display();
         refusal(format!("cannot write {file}: {error}; choose another file"))
     })?;
