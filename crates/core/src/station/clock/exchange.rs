@@ -28,6 +28,11 @@ const MAX_TIMES_PER_SECOND: usize = 500;
 const JUMP_US: u64 = 30_000;
 /// The number of consecutive probes that must report a jump.
 const JUMP_PROBES: u32 = 4;
+/// The number of machines that must report a jump. With only one, either clock could be wrong.
+const MIN_WITNESSES: usize = 2;
+/// For this long a new leader counts as a witness for its own clock, or two equal camps would depose each other's leaders for ever. By
+/// then its followers have learned that clock, so later reports show a real jump.
+const NEW_LEADER_FOR: Duration = Duration::from_secs(10);
 /// A follower's report expires after this time, or after [`REPORT_INTERVALS`] of its probe intervals if that is longer.
 const REPORT_LIFETIME: Duration = Duration::from_secs(15);
 /// How many probe intervals a follower's report lasts at least.
@@ -46,6 +51,8 @@ pub(in crate::station) struct Clock {
     answers: Budget,
     /// The followers that probe this node while it leads.
     witnesses: BTreeMap<NodeId, Witness>,
+    /// When this node began to lead; `None` while it does not.
+    leads_since: Option<Instant>,
 }
 
 /// A leader's reaction to a probe.
@@ -77,12 +84,14 @@ impl Clock {
             leader: None,
             answers: Budget::of(MAX_TIMES_PER_SECOND),
             witnesses: BTreeMap::new(),
+            leads_since: None,
         }
     }
 
     /// Makes `clock` the station clock, because this node leads with it.
     pub(in crate::station) fn handle_leading(&mut self, clock: StationClock, now: Instant) {
         self.leader = None;
+        self.leads_since.get_or_insert(now);
         self.sync.handle_own(clock, now);
     }
 
@@ -95,6 +104,7 @@ impl Clock {
         now: Instant,
     ) -> Option<Probe> {
         self.witnesses.clear();
+        self.leads_since = None;
         let previous = std::mem::replace(&mut self.leader, leader);
         if leader.is_none() {
             self.sync.handle_nobody(now);
@@ -155,11 +165,11 @@ impl Clock {
         witness.handle_report(probe.apart_us.unwrap_or_default(), now);
         // Without a successor the followers must relearn this clock instead. The list of heirs cannot show whether there is one, because
         // after a jump they all seem to have timed out.
-        let doubted = self.has_jumped(1)
+        let doubted = self.has_jumped(1, now)
             && roster
                 .peers()
                 .any(|(_, peer)| peer.readiness.standby && peer.readiness.eligible);
-        if doubted && self.has_jumped(JUMP_PROBES) {
+        if doubted && self.has_jumped(JUMP_PROBES, now) {
             self.discard_estimate();
             return Ok(ProbeOutcome::Resign);
         }
@@ -248,7 +258,7 @@ impl Clock {
     }
 
     /// True if most machines have reported a jump in the same direction in `times` consecutive probes.
-    fn has_jumped(&self, times: u32) -> bool {
+    fn has_jumped(&self, times: u32, now: Instant) -> bool {
         let streaks: BTreeMap<_, _> = self
             .witnesses
             .iter()
@@ -262,8 +272,10 @@ impl Clock {
             streaks.values().filter(agrees).count()
         };
         let apart = count(1).max(count(-1));
-        // The leader counts for its own clock. Otherwise two equal camps would depose each other's leaders for ever.
-        2 * apart > streaks.len() + 1
+        let is_new = self
+            .leads_since
+            .is_none_or(|at| now.since(at) < NEW_LEADER_FOR);
+        apart >= MIN_WITNESSES && 2 * apart > streaks.len() + usize::from(is_new)
     }
 }
 

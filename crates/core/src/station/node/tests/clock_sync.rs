@@ -292,6 +292,24 @@ fn leader_resigns_if_most_nodes_report_that_its_clock_jumped() {
     }
 }
 
+#[test]
+fn two_of_three_nodes_depose_a_leader_whose_clock_they_have_followed() {
+    let askers = [addr(4), addr(5), addr(6)];
+    let mut bench = leader_with(&askers, ready_standby());
+    for probe in 0..60 {
+        assert!(bench.node.term().is_some(), "{probe}");
+        greet(&mut bench, &askers, ready_standby());
+        let apart_ms = if probe < 56 { [0, 0, 0] } else { [40, 40, 0] };
+        for (from, apart_ms) in askers.into_iter().zip(apart_ms) {
+            report_clock_error(&mut bench, from, apart_ms * 1_000);
+        }
+        bench.run_until(bench.now + 200 * MS);
+    }
+    let has_resigned =
+        |output: &NodeOutput| matches!(output, NodeOutput::Event(Event::SteppedDown { .. }));
+    assert!(bench.log.iter().any(|(_, output)| has_resigned(output)));
+}
+
 /// Sends the leader a probe from `from` that reports a clock error of `apart_us`. Returns the answer, if any.
 fn report_clock_error(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Option<Time> {
     let now = bench.now;
@@ -317,13 +335,18 @@ fn report_clock_error(bench: &mut Bench, from: SocketAddr, apart_us: i64) -> Opt
 fn leader_with(askers: &[SocketAddr], readiness: TakeoverReadiness) -> Bench {
     let mut bench = Bench::with_tracks(config(), &[5_000]);
     bench.run_until(at_ms(1_000));
+    greet(&mut bench, askers, readiness);
+    bench.run_until(at_ms(1_500));
+    bench
+}
+
+/// Delivers a Hello from each of the `askers`.
+fn greet(bench: &mut Bench, askers: &[SocketAddr], readiness: TakeoverReadiness) {
     for (number, addr) in (4..).zip(askers) {
         let hello = Message::Hello(hello_of(NodeId(number << 32), Some(STATION), readiness));
         let now = bench.now;
         bench.node.handle_control(*addr, &hello, now, now);
     }
-    bench.run_until(at_ms(1_500));
-    bench
 }
 
 fn ready_standby() -> TakeoverReadiness {
