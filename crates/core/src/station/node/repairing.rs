@@ -49,8 +49,7 @@ impl Node {
                 .repair
                 .handle_repair((from, index), group, view, self.ctx.now);
         // A room that gets its music only by repairs must not take over at a frame that it has already played.
-        if repaired != Repaired::Refused
-            && self.is_of_leader(packet.element.term, packet.element.plan)
+        if repaired.after().is_some() && self.is_of_leader(packet.element.term, packet.element.plan)
         {
             self.ctx.session.history.insert(index);
         }
