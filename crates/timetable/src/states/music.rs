@@ -136,7 +136,7 @@ impl Station {
 
     /// Whether the station is within a span, or has yet to apply the end of one.
     pub(super) fn has_span_to_end(&self) -> bool {
-        self.tracker.state().is_some_and(|state| state.is_span) || self.progress.need.is_some()
+        self.tracker.state().is_some_and(|state| state.is_span) || self.tracker.is_withdrawing()
     }
 
     /// Whether the music should wait until the library has been scanned.
@@ -161,9 +161,11 @@ impl Station {
         let time = rules.time;
         let was_running = self.tracker.known_for().is_some();
         let keep = |rule: &Rule| plays_on(rule, &self.name);
-        let is_chosen =
-            |mark| Source::read(surroundings.document, &self.name, mark) == Source::Chosen;
-        if self.tracker.follow(rules, keep, is_chosen) {
+        // The mark comes first, so that a node that learns of an edit late does not end a span a second time.
+        let key = Mark::music_key(&self.name);
+        let recorded = Mark::read(surroundings.document, &key);
+        self.tracker.handle_mark(recorded, time);
+        if self.tracker.follow(rules, keep) {
             let is_fresh = self
                 .tracker
                 .state()
@@ -173,9 +175,6 @@ impl Station {
                 ..Progress::default()
             };
         }
-        let key = Mark::music_key(&self.name);
-        let recorded = Mark::read(surroundings.document, &key);
-        self.tracker.handle_mark(recorded, time);
         // Every node sees to this record, because a mark that release 0.1.2 has stored lacks it.
         if let Some(mark) = recorded.filter(|mark| self.is_shuffled(*mark))
             && let Some((key, value)) =
@@ -251,6 +250,11 @@ impl Station {
         let is_due = self.tracker.is_due(time);
         let is_member = self.is_member(surroundings);
         let mark = self.tracker.mark();
+        let source = mark.map(|mark| Source::read(surroundings.document, &self.name, mark));
+        // Chosen music outlasts the rule. If it is only one song, the rule's queue ends when that returns.
+        if self.tracker.is_withdrawing() && source == Some(Source::Chosen) {
+            return None;
+        }
         let state = self.tracker.state();
         let fate = mark.and_then(|mark| Fate::read(surroundings.document, &self.name, mark));
         let is_marked = mark
@@ -282,7 +286,6 @@ impl Station {
         };
         let is_resuming =
             surroundings.is_resuming && self.is(surroundings.own.1.station.as_deref());
-        let source = mark.map(|mark| Source::read(surroundings.document, &self.name, mark));
         match lacking.filter(|_| self.progress.is_unconfirmed) {
             _ if !surroundings.has_library => None,
             _ if source == Some(Source::InterludeOver)

@@ -47,6 +47,10 @@ enum Cause {
     Enabling,
     /// An edit or a move of the room has opened or closed a span. It is due even if it is older than the mark.
     Shift,
+    /// The rule of the span that was applied last is gone. The state is due even if it is older than the mark.
+    Withdrawal,
+    /// The span that was applied last still holds, but from a different boundary. The mark passes to this state.
+    Continuation,
     /// The previous rule is gone and has left nothing to end, or it still holds from a different boundary. Nothing is applied.
     Harmless,
 }
@@ -60,20 +64,18 @@ impl Tracker {
         self.mark
     }
 
+    /// Whether the state has yet to end a span whose rule is gone.
+    pub(super) fn is_withdrawing(&self) -> bool {
+        self.cause == Cause::Withdrawal && !self.is_done
+    }
+
     /// Within this range, [`Tracker::follow`] does nothing unless the rules are edited.
     pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
         self.known_for.as_ref()
     }
 
     /// Works out the state of the rules that `keep` accepts. Returns whether it has changed.
-    ///
-    /// `is_overridden` says whether somebody has replaced what was applied with this mark, so that it need not end with its rule.
-    pub(super) fn follow(
-        &mut self,
-        rules: Snapshot<'_>,
-        keep: impl Fn(&Rule) -> bool,
-        is_overridden: impl Fn(Mark) -> bool,
-    ) -> bool {
+    pub(super) fn follow(&mut self, rules: Snapshot<'_>, keep: impl Fn(&Rule) -> bool) -> bool {
         let Snapshot { table, time, .. } = rules;
         let is_known = self
             .known_for
@@ -87,13 +89,10 @@ impl Tracker {
         self.known_for = Some(time..next_boundary(table, time, &keep));
         let old = self.state.take();
         let mut new = holding(table, time, &keep);
-        let is_in_effect = |old: &State| {
-            self.mark
-                .is_some_and(|mark| mark.id == old.id && !is_overridden(mark))
-        };
-        let open_span = old.as_ref().filter(|old| {
-            is_edited && old.is_span && (is_in_force(old, table) || is_in_effect(old))
-        });
+        let is_marked = |old: &State| self.mark.is_some_and(|mark| mark.id == old.id);
+        let open_span = old
+            .as_ref()
+            .filter(|old| is_edited && old.is_span && (is_in_force(old, table) || is_marked(old)));
         // Without this, a span would never end if its rule is gone, or its day has become a holiday.
         if let Some(span) = open_span
             && new.as_ref().is_none_or(|new| !new.holds_after(span))
@@ -107,16 +106,17 @@ impl Tracker {
         if has_changed {
             let was_applied = self.is_done || self.mark.map(|mark| mark.id) == id(&old);
             self.is_done = false;
-            self.cause = if is_edited {
-                Cause::of_edit(
-                    old.as_ref(),
-                    new.as_ref(),
-                    was_applied,
-                    open_span.is_some(),
-                    rules,
-                )
-            } else {
-                Cause::Time
+            self.cause = match (open_span, &new) {
+                _ if !is_edited => Cause::Time,
+                (Some(span), Some(new)) if is_marked(span) && is_alike(span, new) => {
+                    Cause::Continuation
+                }
+                (Some(span), Some(new))
+                    if !is_in_force(span, table) && !is_replacement(span, new, table) =>
+                {
+                    Cause::Withdrawal
+                }
+                _ => Cause::of_edit(old.as_ref(), new.as_ref(), was_applied, rules),
             };
         }
         self.state = new;
@@ -152,7 +152,13 @@ impl Tracker {
         let is_due = match self.cause {
             Cause::Enabling if mark.id == state.id => state.at > mark.at,
             _ if mark.id == state.id => false,
-            Cause::Shift => true,
+            Cause::Shift | Cause::Withdrawal => true,
+            Cause::Continuation => {
+                let latest = mark.at.max(state.at);
+                mark.at = latest.checked_add(JUST_AFTER).unwrap_or(latest);
+                mark.id = state.id;
+                false
+            }
             Cause::Harmless => {
                 // Move the mark past this state, because a node that starts later cannot know of the edit.
                 let after = state.at.checked_add(JUST_AFTER).unwrap_or(state.at);
@@ -188,23 +194,18 @@ impl Tracker {
 }
 
 impl Cause {
-    /// The kind of edit that has replaced the state `old` with `new`. `must_end` is true if `old` is a span that has to be ended.
+    /// The kind of edit that has replaced the state `old` with `new`.
     fn of_edit(
         old: Option<&State>,
         new: Option<&State>,
         was_applied: bool,
-        must_end: bool,
         Snapshot { table, time, .. }: Snapshot<'_>,
     ) -> Cause {
-        // A node that was cut off learns of a removal and an addition together.
-        let changed_at = new.and_then(|new| table.rule(new.rule)?.since);
-        let is_replaced = |old: &State| changed_at > Some(old.at);
+        let is_replaced = |old: &State| new.is_some_and(|new| is_replacement(old, new, table));
         match (old, new) {
             (Some(old), Some(new)) if was_applied && is_alike(old, new) => Cause::Harmless,
             (_, Some(new)) if is_fresh(new, time) => Cause::Enabling,
-            (Some(old), _) if !must_end && !is_in_force(old, table) && !is_replaced(old) => {
-                Cause::Harmless
-            }
+            (Some(old), _) if !is_in_force(old, table) && !is_replaced(old) => Cause::Harmless,
             (_, Some(new)) if is_shift(old, new) => Cause::Shift,
             _ => Cause::Time,
         }
@@ -218,6 +219,11 @@ pub(super) fn is_fresh(state: &State, time: Timestamp) -> bool {
 
 fn is_in_force(state: &State, table: &Timetable) -> bool {
     table.rule(state.rule).is_some_and(|rule| rule.is_enabled)
+}
+
+/// Whether the rule of `new` has been added or changed since `old` began. A node that was cut off learns of that together with a removal.
+fn is_replacement(old: &State, new: &State, table: &Timetable) -> bool {
+    new.rule != old.rule && table.rule(new.rule).and_then(|rule| rule.since) > Some(old.at)
 }
 
 fn is_shift(old: Option<&State>, new: &State) -> bool {

@@ -51,7 +51,7 @@ impl RoomVolume {
         };
         rules.is_edited |= has_moved;
         let was_running = self.tracker.known_for().is_some();
-        self.tracker.follow(rules, keep, |_| false);
+        self.tracker.follow(rules, keep);
         let key = Mark::volume_key(speaker.id);
         if surroundings.keeps_volume && self.tracker.mark().is_none() {
             self.tracker

@@ -148,6 +148,42 @@ fn removing_a_rule_leaves_music_that_was_started_by_hand() {
 }
 
 #[test]
+fn removed_rules_music_ends_when_it_returns_after_a_chosen_song() {
+    let mut site = cafe();
+    let record = |site: &mut Site, source: Source| {
+        let (key, value) = source.field(&site.nodes[0].document, "").unwrap();
+        site.write(0, key, value);
+    };
+    record(&mut site, Source::Chosen);
+    site.expect("1 12:01", &[]);
+    site.edit(|table| table.rules.clear());
+    site.expect("1 12:04", &[]);
+    record(&mut site, Source::Rule);
+    site.expect("1 13:00", &["1 12:04:00 0 pauses"]);
+}
+
+#[test]
+fn span_that_was_moved_while_it_held_still_ends_with_its_rule() {
+    let mut site = cafe();
+    site.change(0, |rule| rule.when = "09:00-23:00".parse().unwrap());
+    site.expect("1 13:00", &[]);
+    site.change(0, |rule| rule.is_enabled = false);
+    site.expect("1 14:00", &["1 13:00:00 0 pauses"]);
+}
+
+#[test]
+fn node_that_learns_late_of_a_removal_does_not_pause_again() {
+    let mut site = cafe();
+    let asleep = site.nodes[1].states.take();
+    site.edit(|table| table.rules.clear());
+    site.expect("1 13:00", &["1 12:00:00 0 pauses"]);
+    site.by_hand(Fate::Playing);
+    site.nodes[1].states = asleep;
+    site.expect("1 14:00", &[]);
+    assert!(!site.air[&(0, String::new())].is_paused);
+}
+
+#[test]
 fn enabling_a_rule_applies_it_again() {
     let mut site = cafe();
     site.change(0, |rule| rule.is_enabled = false);

@@ -77,13 +77,12 @@ fn disabling_the_open_hours_brings_the_room_back() {
 #[test]
 fn room_stays_while_its_home_has_no_opening_hours() {
     let mut site = cafe();
-    // The home plays chosen music, so disabling its rule ends nothing.
-    let (key, value) = crate::states::Source::Chosen
-        .field(&site.nodes[0].document, "")
-        .unwrap();
-    site.write(0, key, value);
     site.run("1 16:00");
     site.change(0, |rule| rule.is_enabled = false);
+    // Nodes that start with the rule disabled see no end of its span.
+    for n in 0..site.nodes.len() {
+        site.boot(n);
+    }
     assert!(!has_opening_hours(&site.table, "", Some(at("1 16:00"))));
     assert_eq!(returns(&mut site, "3 07:00"), [""; 0]);
     site.change(0, |rule| rule.is_enabled = true);
