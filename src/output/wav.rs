@@ -168,7 +168,16 @@ impl WavFile {
                 if has_sound(&self.path) {
                     self.set_aside = Some(set_aside(&self.path)?);
                 }
-                store.insert(begin(&self.path, self.opener)?)
+                let begun = begin(&self.path, self.opener)?;
+                if let Some(old) = self
+                    .set_aside
+                    .as_ref()
+                    .and_then(|old| fs::metadata(old).ok())
+                {
+                    // A private recording stays private, on any disk that has modes.
+                    let _ = fs::set_permissions(&self.path, old.permissions());
+                }
+                store.insert(begun)
             }
         };
         self.bytes.clear();

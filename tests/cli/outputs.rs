@@ -17,6 +17,7 @@ fn no_output_touches_a_song_or_an_output_of_another_kind() {
         studio.run(line).exits(0);
         studio.run(line).exits(0);
     }
+    fs::write(studio.path("settings"), "name = Bar\n").unwrap();
     for (command, own, kind) in [
         ("site export", "backup", "a backup"),
         ("schedule export", "rules", "an exported timetable"),
@@ -24,7 +25,7 @@ fn no_output_touches_a_song_or_an_output_of_another_kind() {
         ("listen --output file:", "", "a recording"),
         ("key enter --key-file", "rules", "a key file"),
     ] {
-        for name in ["song.wav", "backup", "rules"]
+        for name in ["song.wav", "settings", "backup", "rules"]
             .into_iter()
             .filter(|name| *name != own)
         {

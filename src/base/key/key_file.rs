@@ -22,7 +22,7 @@ const MAX_BYTES: u64 = 4_096;
 /// The placeholder credential that systemd passes to the services if the system has no key file.
 const NO_CREDENTIAL: &[u8] = b"#";
 
-/// Any short text with at most two passphrases could be a key file.
+/// A short text with at most two passphrases could be a key file, unless they are the lines of a settings file.
 pub(super) const KIND: FileKind = FileKind {
     name: "a key file",
     matches: |head| {
@@ -30,6 +30,10 @@ pub(super) const KIND: FileKind = FileKind {
         head.len() as u64 <= MAX_BYTES
             && text.chars().all(|c| c.is_whitespace() || !c.is_control())
             && text.lines().filter_map(normalize).count() <= 2
+            && !text
+                .lines()
+                .filter_map(normalize)
+                .any(|line| line.contains('='))
     },
 };
 
