@@ -30,7 +30,7 @@ enum Obstacle {
     )]
     NoAnswer,
     #[error(
-        "these words are not the passphrase of the computer at {0}; `{SHOW_PASSPHRASE}` on that computer shows it"
+        "these words are not the passphrase of the computer at {0}; `{SHOW_PASSPHRASE}` on that computer prints it"
     )]
     WrongWords(IpAddr),
     #[error(
@@ -62,7 +62,7 @@ pub(super) fn settle(
         }
         (Key::Present(present), _) => {
             user.say(&format!(
-                "This computer keeps its passphrase. `{lanradio} key` shows it."
+                "This computer keeps its passphrase. `{lanradio} key show` prints it."
             ));
             check_company(Some(&present), answers, machine, user)
         }
@@ -175,12 +175,12 @@ fn found(
     machine.save_key(&phrases)?;
     let lanradio = machine.kind().lanradio();
     if user.is_attended() {
-        user.say(&format!("This is the passphrase. The other computers will ask for it, and `{lanradio} key` shows it again:"));
+        user.say(&format!("This is the passphrase. The other computers will ask for it, and `{lanradio} key show` prints it again:"));
         user.say(&format!("    {}", phrases.first));
     } else {
         // Unattended output ends up in logs.
         user.say(&format!(
-            "This computer has a new passphrase. `{lanradio} key` shows it."
+            "This computer has a new passphrase. `{lanradio} key show` prints it."
         ));
     }
     Ok(())

@@ -24,7 +24,9 @@ pub enum KeyError {
     )]
     NoHome,
     /// Nothing was typed.
-    #[error("no passphrase was entered; to see it, run `lanradio key` on a computer that has it")]
+    #[error(
+        "no passphrase was entered; to see it, run `lanradio key show` on a computer that has it"
+    )]
     NotTyped,
     /// Argon2 has failed.
     #[error("cannot derive a key from the passphrase: {0}")]

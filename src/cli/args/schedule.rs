@@ -106,7 +106,7 @@ pub(in crate::cli) enum ScheduleAction {
     ]))]
     Import(SheetArgs),
     /// Write the rules to a CSV file, or print them.
-    #[command(before_help = examples(&[("schedule export bells.csv", "")]))]
+    #[command(before_help = examples(&[("schedule export timetable.csv", "")]))]
     Export {
         /// The CSV file to write; omit it to print the rules.
         file: Option<PathBuf>,

@@ -42,7 +42,7 @@ impl Contents {
             ..Contents::default()
         };
         backup.leave_out("files", format!("A backup has no music files, uploads, queues, passphrase or settings files. Keep your own \
-                 copy of the music folders and of {SETTINGS_FILE}, and write down the passphrase, which {SHOW_PASSPHRASE} shows."));
+                 copy of the music folders and of {SETTINGS_FILE}, and write down the passphrase, which {SHOW_PASSPHRASE} prints."));
         backup.add_songs(catalog);
         match sounds {
             Some(sounds) => backup.add_sounds(sounds),

@@ -77,7 +77,7 @@ impl Stranger {
                  to join an open station, use --no-key here"
             }
             Mismatch::HasOtherKey => {
-                "show the passphrase with lanradio key, and set it with lanradio key enter"
+                "print the passphrase with lanradio key show, and set it with lanradio key enter"
             }
             Mismatch::DoesNotAnswer => {
                 "somebody is replaying recorded packets, or a firewall drops UDP between the two computers"

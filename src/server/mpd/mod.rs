@@ -147,7 +147,7 @@ async fn serve(listener: TcpListener, backend: Backend) {
 /// Closes a connection over the limit without waiting. Clients show an error only as the answer to a command, so the greeting comes first.
 fn refuse(stream: tokio::net::TcpStream) -> io::Result<()> {
     let why = format!(
-        "too many MPD connections: lanradio takes {MAX_CONNECTIONS}, and half of those from one address; close other MPD clients"
+        "too many MPD connections: lanradio accepts {MAX_CONNECTIONS}, and at most half of those from one address; close other MPD clients"
     );
     let response = GREETING.to_owned() + &Ack::new(AckCode::System, why).line(0, "");
     stream.into_std()?.write_all(response.as_bytes())

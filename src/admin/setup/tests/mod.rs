@@ -173,7 +173,7 @@ fn unattended_first_box_gets_a_new_passphrase_the_given_one_or_none() {
 #[test]
 fn unattended_output_has_neither_the_passphrase_nor_the_password() {
     let mut machine = FakeBox::fresh();
-    let run = unattended(&mut machine, first_box(None)).shows("`sudo lanradio key` shows it");
+    let run = unattended(&mut machine, first_box(None)).shows("`sudo lanradio key show` prints it");
     assert!(!run.screen.contains(&machine.key.unwrap().first));
     let page = "http://10.0.0.9:7777/#key=secret";
     let logged = address_to_show(page, ServiceKind::System, &mut FakeUser::absent());

@@ -3,7 +3,7 @@
 /// How to run a command with the rights to the system's files, after "run it".
 pub const AS_ADMINISTRATOR: &str = "with sudo";
 /// The command that shows the passphrase of a computer that has been set up.
-pub const SHOW_PASSPHRASE: &str = "sudo lanradio key";
+pub const SHOW_PASSPHRASE: &str = "sudo lanradio key show";
 /// How to stop the resident that `lanradio setup` has installed, after "with".
 pub const STOP_RESIDENT: &str = "sudo systemctl stop \"lanradio*\"";
 /// The settings file of a computer that has been set up.
