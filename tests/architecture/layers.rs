@@ -18,6 +18,7 @@ const ORDER: &[Folder] = &[
         &[
             "version",
             "atomic_file",
+            "file_kind",
             "export_file",
             "unsaved",
             "stall_timer",

@@ -160,7 +160,7 @@ fn bell_that_rang_before_a_small_correction_is_listed_on_every_node_until_its_ti
     assert_eq!(codes(&mut world, office), []);
 }
 
-/// Delays all packets to a room, which it cannot tell from a clock that is off by half as much.
+/// Delays all packets to a room.
 fn delay(world: &mut World, room: Id, delay_ms: u64) {
     let link = Link {
         delay_ms,
@@ -171,15 +171,16 @@ fn delay(world: &mut World, room: Id, delay_ms: u64) {
 
 #[test]
 #[ignore = "slow"]
-fn room_that_cannot_know_its_time_to_10_ms_says_so() {
+fn room_whose_delay_has_grown_says_so_but_a_steady_delay_is_no_problem() {
     let mut world = World::with(&["a"]);
     let [attic, porch] = ["attic", "porch"].map(|name| world.listen(name, &flags()));
-    delay(&mut world, attic, 60);
-    delay(&mut world, porch, 6);
+    delay(&mut world, porch, 24);
     world.send("laptop", &["a"], &looped());
-    world.run(15.0);
+    world.run(30.0);
     world.assert_listed(&[]);
-    world.run(15.0);
+    // The player now goes by the packets' arrival.
+    delay(&mut world, attic, 350);
+    world.run(30.0);
     let text = "attic may be out of step, because its network is too busy to keep its clock right.";
     world.assert_listed(&[(Code::OutOfStep, text)]);
     let has_warned = |room: Id| world[room].warnings().concat().contains("out of step");
