@@ -75,8 +75,8 @@ fn building_is_restored_even_if_its_passphrase_is_forgotten() {
     let lan = &cafe.building.lan;
     let before = cafe.client(COUNTER).get("site");
     cafe.follow(COUNTER, "Before it happens");
-    assert!(section("A forgotten passphrase").contains("`sudo lanradio key`"));
-    let shown = lan.run(COUNTER, "key").exits(0).says_not(&["created"]);
+    assert!(section("A forgotten passphrase").contains("`sudo lanradio key show`"));
+    let shown = lan.run(COUNTER, "key show").exits(0).says_not(&["created"]);
     assert_eq!(shown.stdout, fs::read(lan.path("lanradio.key")).unwrap());
     drop(rooms);
 
