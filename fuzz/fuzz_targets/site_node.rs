@@ -85,7 +85,7 @@ impl Node {
         let config = Config {
             version: "0.1.3",
             process: NodeId(1),
-            is_resident: true,
+            residence: lanradio_core::site::Residence::Resident,
             flags: Flags {
                 host: "bar".into(),
                 max_volume: Some(MAX_VOLUME),
@@ -126,7 +126,7 @@ impl Node {
             Body::Beacon(_) => "beacon",
             Body::Goodbye => "goodbye",
             Body::Summary { .. } => "summary",
-            Body::Fields(_) => "fields",
+            Body::Fields { .. } => "fields",
             Body::Resume(_) => "resume",
             Body::Clip(_) => "clip",
             Body::Time(_) => "time",
@@ -174,6 +174,7 @@ impl Node {
                     match write {
                         Write::Append(bytes) => self.file.extend(bytes),
                         Write::Replace(bytes) => self.file = bytes,
+                        Write::Remove => panic!("a resident keeps its file"),
                     }
                     self.site.handle_written(true, self.now);
                 }
@@ -182,11 +183,12 @@ impl Node {
                     assert!(settings.speaker.volume.percent <= MAX_VOLUME);
                     assert!(!settings.name.contains(char::is_control));
                 }
-                Output::Done(..) => {}
+                Output::Done(..) | Output::Unstored(_) | Output::GivenUp(..) => {}
             }
         }
         let rooms = self.site.view().rooms;
         assert!(!rooms.is_empty());
+        self.site.saved();
         for speaker in rooms.iter().flat_map(|room| &room.speakers) {
             for setting in ROOM_SETTINGS {
                 let value = speaker.values.or_default(setting);
@@ -256,12 +258,15 @@ fn bodies(site: &Site) -> [Body; 11] {
             storage: Storage::None,
             presence,
         }),
-        Body::Fields(vec![
-            field(1, "volume", Value::Number(150)),
-            field(3, "resident", Value::Flag(true)),
-            field(3, "name", Value::Text("hall".into())),
-            field(3, "station", Value::Text("jazz".into())),
-        ]),
+        Body::Fields {
+            site: None,
+            fields: vec![
+                field(1, "volume", Value::Number(150)),
+                field(3, "resident", Value::Flag(true)),
+                field(3, "name", Value::Text("hall".into())),
+                field(3, "station", Value::Text("jazz".into())),
+            ],
+        },
         Body::Summary {
             sums: vec![0; BUCKETS],
             wants_reply: true,

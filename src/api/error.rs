@@ -279,6 +279,11 @@ fn code_of_site_edit(refusal: &site::Refusal) -> ErrorCode {
         | Refusal::TooManyPlaylists { .. }
         | Refusal::TooManyRadios(_)
         | Refusal::Full => ErrorCode::LimitReached,
+        Refusal::NothingToUndo => ErrorCode::NothingToUndo,
+        Refusal::NoSuchChange(_) => ErrorCode::NotFound,
+        Refusal::ChangedSince(_) | Refusal::NoOtherSite | Refusal::LoginWithoutPassphrase => {
+            ErrorCode::Conflict
+        }
         Refusal::Invalid(_) => ErrorCode::InvalidRequest,
         Refusal::Busy => ErrorCode::Busy,
     }

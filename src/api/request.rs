@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 
 use super::access::{Permission, Scope};
 use super::error::RequestError;
-use lanradio_core::site::Confirmation;
+use lanradio_core::site::{ChangeId, Confirmation};
 
 /// A request to a node.
 pub trait Request: fmt::Debug + Send + 'static {
@@ -94,9 +94,16 @@ pub struct Done {
     /// For an edit of the site: whether every room that it concerns has applied it.
     #[serde(skip_serializing_if = "Option::is_none")]
     applied: Option<bool>,
-    /// For an edit of the site: whether a resident's disk has it.
+    /// For an edit of the site: whether a disk has it. Only a volume or a move is confirmed without that.
     #[serde(skip_serializing_if = "Option::is_none")]
     stored: Option<bool>,
+    /// For a change of something saved: the id by which `POST /api/v1/site/undo` takes it back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    change: Option<ChangeId>,
+    /// True if that change has replaced or removed something.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    replaced: bool,
 }
 
 impl Done {
@@ -105,6 +112,8 @@ impl Done {
         done: true,
         applied: None,
         stored: None,
+        change: None,
+        replaced: false,
     };
 
     /// Whether this was an edit of the site, and every room that it concerns has applied it.
@@ -112,9 +121,19 @@ impl Done {
         self.applied == Some(true)
     }
 
-    /// Whether this was an edit of the site, and a resident's disk has it.
+    /// Whether this was an edit of the site, and a disk has it.
     pub fn is_stored(self) -> bool {
         self.stored == Some(true)
+    }
+
+    /// The id by which this change can be undone.
+    pub fn change(self) -> Option<ChangeId> {
+        self.change
+    }
+
+    /// Whether this was a change that has replaced or removed something saved.
+    pub fn has_replaced(self) -> bool {
+        self.replaced
     }
 }
 
@@ -124,6 +143,8 @@ impl From<Confirmation> for Done {
             done: true,
             applied: Some(confirmation.is_applied),
             stored: Some(confirmation.is_stored),
+            change: confirmation.change,
+            replaced: confirmation.has_replaced,
         }
     }
 }

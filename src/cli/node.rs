@@ -68,7 +68,7 @@ pub(super) fn send(
         site: SiteOptions {
             library: LibraryOptions::Own(offer),
             allows_private_addresses: args.offer.allow_private_addresses,
-            ..site_options(&args.remotes, &args.residence, source)
+            ..site_options(&args.remotes, &args.residence)
         },
         ..send_settings(Task::Send, &args.encoder, &args.common)
     };
@@ -139,7 +139,7 @@ pub(super) fn listen(
             ..Offer::default()
         }),
         allows_private_addresses: args.offer.allow_private_addresses,
-        ..site_options(&args.remotes, &args.residence, source)
+        ..site_options(&args.remotes, &args.residence)
     };
     let settings = listen::Settings {
         network: network_config(&args.common),
@@ -226,22 +226,18 @@ pub(super) fn buffer_limits(args: &ListenArgs) -> (Duration, Duration) {
 fn volume(args: &RemoteArgs) -> VolumeSettings {
     VolumeSettings {
         percent: 100,
-        max_percent: args.max_volume,
+        max_percent: args.max_volume.unwrap_or(lanradio_wire::room::MAX_VOLUME),
         remembers: true,
         ignores_stored: false,
     }
 }
 
-fn site_options(
-    remotes: &RemoteArgs,
-    residence: &ResidentArgs,
-    source: &dyn Fn(&str) -> Source,
-) -> SiteOptions {
+fn site_options(remotes: &RemoteArgs, residence: &ResidentArgs) -> SiteOptions {
     SiteOptions {
         is_resident: residence.resident,
         clock: residence.clock.source(),
         disk_cache_bytes: residence.disk_cache,
-        max_volume: (source("max_volume") > Source::Default).then_some(remotes.max_volume),
+        max_volume: remotes.max_volume,
         ..SiteOptions::default()
     }
 }

@@ -1,7 +1,5 @@
 //! The commands `playlist` and `radio`: their arguments, and the requests that they stand for.
 
-use std::collections::BTreeSet;
-
 use clap::{Arg, ArgAction, Args, Subcommand};
 
 use super::args::{CommonArgs, Format};
@@ -13,8 +11,9 @@ use crate::features::library::request::{Choice, EnqueueBody, When};
 use crate::features::saved::commands as saved;
 use crate::features::saved::routes::commands::{
     AddToPlaylist, DeletePlaylist, DeleteRadio, MoveInPlaylist, RemoveFromPlaylist, RenamePlaylist,
-    SavePlaylist, SaveRadio,
+    SavePlaylist,
 };
+use crate::features::site::commands::note_replacement;
 use crate::features::station::commands::enqueue;
 use crate::network::client::CommandClient;
 
@@ -227,11 +226,13 @@ pub(super) fn playlist(
         }
         PlaylistAction::Save(songs) => {
             let chosen = saved::choose(client, &songs.playlist, &songs.text);
-            saved::store(client, &songs.playlist, &SavePlaylist(chosen))
+            let has_replaced = saved::store(client, &songs.playlist, &SavePlaylist(chosen))?;
+            note_replacement(has_replaced, "its earlier songs", client);
+            Ok(())
         }
         PlaylistAction::Add(songs) => {
             let chosen = saved::choose(client, &songs.playlist, &songs.text);
-            saved::store(client, &songs.playlist, &AddToPlaylist(chosen))
+            saved::store(client, &songs.playlist, &AddToPlaylist(chosen)).map(drop)
         }
         PlaylistAction::Remove(removal) => remove(removal, client),
         PlaylistAction::Delete { playlist } => delete(playlist, client),
@@ -246,7 +247,7 @@ pub(super) fn playlist(
                 from + 1,
                 to + 1
             );
-            saved::edit(client, &[command], &line)
+            saved::edit(client, &command, &line)
         }
         PlaylistAction::Rename { playlist, new_name } => {
             let command = RenamePlaylist {
@@ -254,7 +255,7 @@ pub(super) fn playlist(
                 new_name: new_name.clone(),
             };
             let line = format!("renamed {playlist} to {new_name}");
-            saved::edit(client, &[command], &line)
+            saved::edit(client, &command, &line)
         }
     }
 }
@@ -270,7 +271,7 @@ pub(super) fn radio(
         Some(RadioAction::List(format)) => print(&saved::radios(client, format.json)?),
         Some(RadioAction::Play { radio, placement }) => {
             let choice = if radio.contains("://") {
-                Choice::Address(radio.clone())
+                Choice::Address(saved::protected(client, radio)?)
             } else {
                 Choice::Radio(radio.clone())
             };
@@ -280,16 +281,10 @@ pub(super) fn radio(
             };
             enqueue::run(client, &body)
         }
-        Some(RadioAction::Add { radio, address }) => {
-            let command = SaveRadio {
-                name: radio.clone(),
-                address: address.clone(),
-            };
-            saved::edit(client, &[command], &format!("saved the radio {radio}"))
-        }
+        Some(RadioAction::Add { radio, address }) => saved::save_radio(client, radio, address),
         Some(RadioAction::Remove { radio }) => {
             let name = radio.clone();
-            saved::edit(client, &[DeleteRadio { name }], &format!("deleted {radio}"))
+            saved::edit(client, &DeleteRadio { name }, &format!("deleted {radio}"))
         }
     }
 }
@@ -299,22 +294,24 @@ fn remove(removal: &Removal, client: &mut CommandClient<'_>) -> Result<(), AppEr
     if removal.positions.is_empty() {
         return delete(name, client);
     }
-    // The last one goes first, so that the others keep their positions.
-    let positions = BTreeSet::from_iter(&removal.positions).into_iter().rev();
-    let commands = Vec::from_iter(positions.map(|position| RemoveFromPlaylist {
-        name: name.clone(),
-        position: *position,
-    }));
-    let line = match commands.len() {
+    let mut positions = removal.positions.clone();
+    positions.sort_unstable();
+    positions.dedup();
+    let line = match positions.len() {
         1 => format!("removed 1 song from {name}"),
         count => format!("removed {count} songs from {name}"),
     };
-    saved::edit(client, &commands, &line)
+    let command = RemoveFromPlaylist {
+        name: name.clone(),
+        position: None,
+        positions,
+    };
+    saved::edit(client, &command, &line)
 }
 
 fn delete(name: &str, client: &mut CommandClient<'_>) -> Result<(), AppError> {
     let command = DeletePlaylist { name: name.into() };
-    saved::edit(client, &[command], &format!("deleted {name}"))
+    saved::edit(client, &command, &format!("deleted {name}"))
 }
 
 impl Placement {

@@ -165,7 +165,12 @@ fn of_site(action: &SiteAction, flag_station: Option<&String>) -> Option<Refusal
         }
         SiteAction::Networks { .. }
         | SiteAction::SeparateStreams { .. }
+        | SiteAction::Undo { .. }
         | SiteAction::Import { .. } => Some((BOTH, WHOLE_SITE)),
+        SiteAction::Join => Some((
+            BOTH,
+            "this concerns the computer that runs it, for all stations; omit the flag to do that",
+        )),
         SiteAction::MaxVolume { .. } => Some((
             BOTH,
             "this limits every room; to limit one, start it with lanradio listen --max-volume",

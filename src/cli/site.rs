@@ -20,7 +20,7 @@ use crate::features::site::routes::room_settings::SetRoomSetting;
 use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom};
 use crate::network::client::CommandClient;
 use crate::network::transport::Transport;
-use lanradio_core::site::{MAX_WISH_LIMIT, Network};
+use lanradio_core::site::{ChangeId, MAX_WISH_LIMIT, Network};
 use lanradio_wire::room::MAX_VOLUME;
 
 /// `lanradio rooms`.
@@ -153,7 +153,7 @@ pub(super) enum SiteAction {
     },
     /// Limit the volume of all rooms.
     ///
-    /// A room that was started with --max-volume keeps its own limit.
+    /// The limit is 100 at first. A room that was started with --max-volume keeps its own limit.
     #[command(before_help = examples(&[
         ("site max-volume 80", "no room plays louder than 80 %"),
         ("site max-volume 200", "no limit"),
@@ -187,6 +187,22 @@ pub(super) enum SiteAction {
         #[arg(id = "STATION", value_parser = values::station)]
         station: String,
     },
+    /// Take back the latest change of a rule, playlist, radio or setting.
+    ///
+    /// It names what it takes back. Run it again for the change before that; the site remembers 50. Volumes, moves and the alarm are never
+    /// undone.
+    #[command(before_help = examples(&[("site undo", "after a rule was removed by mistake")]))]
+    Undo {
+        /// The id of a change, as the HTTP API or an earlier undo gives it.
+        #[arg(value_name = "CHANGE")]
+        change: Option<ChangeId>,
+    },
+    /// Make this computer join the other site on its network.
+    ///
+    /// Two sites that both have rules, playlists or radios stay apart. Run this on a computer of the site that is to be given up, while
+    /// lanradio is running there. Its other running computers follow, and each first writes a backup.
+    #[command(before_help = examples(&[("site join", "on a computer from another building")]))]
+    Join,
     /// Back up the rooms, playlists, radios, timetable and settings.
     ///
     /// A backup holds the settings, stations, resident rooms, playlists and radios, the timetable with its sounds, and the web page's address.
@@ -207,7 +223,7 @@ pub(super) enum SiteAction {
     },
     /// Make this computer forget the site, its queue and its cached songs.
     ///
-    /// It deletes this computer's copy of the site, its queues and its cached songs, and keeps its uploads and its passphrase. Stop
+    /// It first writes a backup. It deletes this computer's copy of the site, its queues and its cached songs, and keeps its uploads and its passphrase. Stop
     /// lanradio on this computer first. If it runs as a service, this command needs an administrator's rights.
     #[command(before_help = examples(&[("site reset", "before it moves to another building")]))]
     Reset,
@@ -301,7 +317,11 @@ pub(super) fn run(
         SiteAction::Import { file } => with_client(console, connect, |client| {
             backup::commands::import(client, file.as_deref())
         }),
-        SiteAction::Reset => local::reset(console),
+        SiteAction::Reset => local::reset(backup::stored::keep, console),
+        SiteAction::Undo { change } => {
+            with_client(console, connect, |client| commands::undo(client, *change))
+        }
+        SiteAction::Join => with_client(console, connect, commands::join),
     }
 }
 

@@ -180,10 +180,7 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
     let on_disk = |line| studio.start_with(&[("XDG_STATE_HOME", disk.to_str().unwrap())], line);
     let first = on_disk("listen --output null --library music --resident");
     wait_for_songs(&studio, 3);
-    let address = format!(
-        "https://me:secret@fm.example/live?token={}",
-        "x".repeat(2_000)
-    );
+    let address = format!("https://fm.example/live?token={}", "x".repeat(2_000));
     for line in [
         "playlist add Mix two",
         &format!("radio add FM {address}"),
@@ -192,7 +189,7 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
         "site networks 10.88.0.0/24 fd00:88::/64",
         "site separate-streams on",
     ] {
-        studio.run(line).exits(0).says_not(&["no resident"]);
+        studio.run(line).exits(0);
     }
     for line in [
         "site guests maybe",
@@ -316,4 +313,90 @@ fn clear_of_another_station_is_undone_after_its_music_has_ended() {
     });
     post("undo", json!({}));
     wait_until("the songs to be back", || total() >= Some(2));
+}
+
+#[test]
+#[ignore = "slow"]
+fn plain_listener_keeps_its_changes_undoes_them_after_a_restart_and_hands_them_to_a_resident() {
+    let studio = Studio::new();
+    let disk = studio.path("disk");
+    let on_disk = |line| studio.start_with(&[("XDG_STATE_HOME", disk.to_str().unwrap())], line);
+    let address = || json_of(&studio, "radio --json")["radios"][0]["address"].clone();
+    let start = |line| {
+        let node = on_disk(line);
+        wait_until("the room", || {
+            studio.run("rooms --expect 1").code() == Some(0)
+        });
+        node
+    };
+    let first = start("listen --output null");
+    studio
+        .run("radio add FM http://fm.example/a")
+        .exits(0)
+        .says_not(&["replaced"]);
+    studio
+        .run("radio add fm http://fm.example/b")
+        .exits(0)
+        .says(&["replaced", "site undo"]);
+    studio
+        .run("radio add Club http://me:secret@fm.example/")
+        .exits(1)
+        .says(&["passphrase"]);
+    first.kill();
+    first.wait();
+
+    let second = start("listen --output null");
+    assert_eq!(address(), "http://fm.example/b");
+    studio
+        .run("site undo")
+        .exits(0)
+        .says(&["saved the radio fm"]);
+    second.kill();
+    second.wait();
+
+    let resident = start("listen --output null --resident");
+    assert_eq!(address(), "http://fm.example/a");
+    resident.kill();
+    resident.wait();
+    on_disk("site reset")
+        .finish()
+        .exits(0)
+        .says(&["wrote a backup"]);
+    let backup = fs::read_dir(disk.join("lanradio/backups"))
+        .unwrap()
+        .next()
+        .unwrap()
+        .unwrap();
+    assert!(
+        fs::read_to_string(backup.path())
+            .unwrap()
+            .contains("http://fm.example/a")
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn login_is_hidden_in_lists_and_on_the_disk_and_kept_in_a_backup() {
+    let studio = Studio::new();
+    studio.run("key").exits(0);
+    let disk = studio.path("disk");
+    let _room = studio.start_with(
+        &[("XDG_STATE_HOME", disk.to_str().unwrap())],
+        "listen --output null --resident",
+    );
+    wait_until("the room", || {
+        studio.run("rooms --expect 1").code() == Some(0)
+    });
+    studio
+        .run("radio add Club http://me:secret@fm.example/live")
+        .exits(0);
+    let listed = json_of(&studio, "radio --json")["radios"][0]["address"].clone();
+    assert_eq!(listed, "http://fm.example/live");
+    studio
+        .run("radio add Club http://fm.example/live")
+        .exits(0)
+        .says_not(&["replaced"]);
+    let file = fs::read(disk.join("lanradio/resident/1/site")).unwrap();
+    assert!(!String::from_utf8_lossy(&file).contains("secret"));
+    assert!(text_of(&studio, "site export").contains("\"http://me:secret@fm.example/live\""));
 }

@@ -78,11 +78,6 @@ impl TokenBucket {
         is_ready
     }
 
-    /// Returns the tokens of an action that has failed.
-    pub fn refund(&mut self, tokens: u32) {
-        self.full_at = self.full_at - self.interval * tokens;
-    }
-
     /// Cancels any debt beyond one token, so that the bucket is ready within one interval.
     pub fn limit_debt(&mut self, now: Instant) {
         self.full_at = self.full_at.min(now + self.tolerance + self.interval);
@@ -126,12 +121,11 @@ mod tests {
     }
 
     #[test]
-    fn debt_delays_the_next_action_unless_it_is_refunded_or_limited() {
+    fn debt_delays_the_next_action_unless_it_is_limited() {
         let mut bucket = TokenBucket::new(INTERVAL, 5);
         bucket.spend(25, START);
         assert_eq!(bucket.ready_at(), START + 20 * INTERVAL);
-        bucket.refund(10);
-        assert_eq!(bucket.ready_at(), START + 10 * INTERVAL);
+
         bucket.limit_debt(START);
         assert_eq!(bucket.ready_at(), START + INTERVAL);
     }

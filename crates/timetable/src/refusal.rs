@@ -18,3 +18,12 @@ pub(crate) fn quoted(text: &str) -> String {
     let rest = if start.len() < text.len() { "…" } else { "" };
     format!("\"{}{rest}\"", start.replace(char::is_control, " "))
 }
+
+impl Refusal {
+    pub(crate) fn rule_too_long() -> Refusal {
+        Refusal::Invalid(
+            "this rule is too long; shorten its label, or divide its rooms among several rules"
+                .into(),
+        )
+    }
+}

@@ -13,6 +13,8 @@ const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
 /// The number of characters in a password. They hold 80 bits, at least as many as the passphrase.
 const PASSWORD_LENGTH: usize = 16;
+/// What encryption adds to the length of a secret.
+pub const NONCE_BYTES: usize = 16;
 
 /// The kind of traffic that a key protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,8 +25,8 @@ pub enum Purpose {
     Control,
     /// Requests to the node API, and their responses.
     Http,
-    /// A relay's password, which is encrypted.
-    Relay,
+    /// The passwords of relays and radios, which are encrypted.
+    Secret,
 }
 
 /// The kinds of client that authenticate with a derived password instead of the passphrase.
@@ -54,7 +56,7 @@ impl Key {
             "lanradio 2026 media",
             "lanradio 2026 control",
             "lanradio 2026 http",
-            "lanradio 2026 relay",
+            "lanradio 2026 secret",
         ];
         let by_purpose = contexts.map(|context| derive_key(context, &secret));
         Key { secret, by_purpose }
@@ -69,6 +71,19 @@ impl Key {
         hasher.finalize()
     }
 
+    /// Encrypts and authenticates a secret. The nonce is a tag of the secret itself (SIV, RFC 5297), so equal secrets give equal results.
+    pub fn encrypt(&self, secret: &[u8]) -> Vec<u8> {
+        let nonce = self.nonce_of(secret);
+        [&nonce[..], &self.cipher(&nonce, secret)].concat()
+    }
+
+    /// The reverse of [`Key::encrypt`]; `None` if another key was used, or the bytes were altered.
+    pub fn decrypt(&self, bytes: &[u8]) -> Option<Vec<u8>> {
+        let (nonce, encrypted) = bytes.split_first_chunk()?;
+        let secret = self.cipher(nonce, encrypted);
+        constant_time_eq(&self.nonce_of(&secret), nonce).then_some(secret)
+    }
+
     /// The password for one kind of client: sixteen letters and digits.
     pub fn password(&self, of: Password) -> String {
         let context = match of {
@@ -80,6 +95,25 @@ impl Key {
         let bytes = derive_key(context, &self.secret);
         let character = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
         bytes[..PASSWORD_LENGTH].iter().map(character).collect()
+    }
+
+    fn nonce_of(&self, secret: &[u8]) -> [u8; NONCE_BYTES] {
+        let tag = self.tag(Purpose::Secret, &[b"nonce", secret]);
+        std::array::from_fn(|at| tag.as_bytes()[at])
+    }
+
+    /// The exclusive or of `bytes` and BLAKE3's output stream for this nonce.
+    fn cipher(&self, nonce: &[u8; NONCE_BYTES], bytes: &[u8]) -> Vec<u8> {
+        let key = self.tag(Purpose::Secret, &[b"stream", nonce]);
+        let mut stream = vec![0; bytes.len()];
+        Hasher::new_keyed(key.as_bytes())
+            .finalize_xof()
+            .fill(&mut stream);
+        stream
+            .iter()
+            .zip(bytes)
+            .map(|(key, byte)| key ^ byte)
+            .collect()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use super::folder::{Folder, Format, StorageError};
@@ -21,7 +21,7 @@ pub(crate) struct Listed {
     pub(crate) written_s: u64,
 }
 
-/// Versioned files. Every method may block; [`Folder`] says what the first four guarantee.
+/// Versioned files. Every method may block; [`Folder`] says what the first five guarantee.
 pub(crate) trait Disk {
     fn read(
         &self,
@@ -32,7 +32,8 @@ pub(crate) trait Disk {
     fn replace(&self, name: &str, format: Format, contents: &[u8]) -> Result<(), StorageError>;
     fn append(&self, name: &str, contents: &[u8]) -> Result<(), StorageError>;
     fn remove(&self, name: &str, format: Format) -> Result<(), StorageError>;
-    /// Checks that a file could be appended to, without writing anything. The file need not exist.
+    fn keep_backup(&self, name: &str, contents: &[u8]) -> Result<PathBuf, StorageError>;
+    /// Checks that a file could be appended to, without writing anything. The file need not exist. Cached songs give way on a full disk.
     fn probe(&self, name: &str) -> Result<(), StorageError>;
     /// The files in a subfolder, which need not exist.
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError>;
@@ -102,23 +103,31 @@ impl Disk for Folder {
         Folder::remove(self, name, format)
     }
 
+    fn keep_backup(&self, name: &str, contents: &[u8]) -> Result<PathBuf, StorageError> {
+        Folder::keep_backup(self, name, contents)
+    }
+
     fn probe(&self, name: &str) -> Result<(), StorageError> {
         let path = self.path(name)?;
-        let source = match never_waiting().append(true).open(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => error,
+        let probe = || match never_waiting().append(true).open(&path) {
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             _ if self
                 .free_bytes()
                 .is_some_and(|free| free < FULL_BELOW_BYTES) =>
             {
-                io::Error::new(ErrorKind::StorageFull, "No space left on device")
+                Err(io::Error::new(
+                    ErrorKind::StorageFull,
+                    "No space left on device",
+                ))
             }
-            _ => return Ok(()),
+            _ => Ok(()),
         };
-        Err(StorageError::Io {
-            action: "write",
-            path,
-            source,
-        })
+        self.making_room(name, probe)
+            .map_err(|source| StorageError::Io {
+                action: "write",
+                path,
+                source,
+            })
     }
 
     fn list(&self, folder: &str) -> Result<Vec<Listed>, StorageError> {

@@ -13,6 +13,10 @@ use lanradio_wire::site::Cause;
 
 /// The longest first line.
 const MAX_HEADER_BYTES: u64 = 64;
+/// The subfolder with the cached songs, which give way to any other file.
+const SONGS: &str = "songs";
+/// The folder for backups in the state directory.
+const BACKUPS: &str = "backups";
 /// The extension of a file that is still being written.
 const UNFINISHED: &str = "new";
 
@@ -43,7 +47,7 @@ pub(crate) enum StorageError {
     )]
     Hangs,
     #[error(
-        "this user has no state directory, so --resident stores nothing; set HOME or XDG_STATE_HOME to a writable folder"
+        "this user has no state directory, so nothing can be stored; set HOME or XDG_STATE_HOME to a writable folder"
     )]
     NoFolder,
     #[error(
@@ -144,7 +148,9 @@ impl Folder {
         let unfinished = self.path(&format!("{name}.{UNFINISHED}"))?;
         let parent = path.parent().unwrap_or(&path);
         let header = header(format);
-        atomic_file::replace_through(&unfinished, &path, &[header.as_bytes(), contents])
+        let write =
+            || atomic_file::replace_through(&unfinished, &path, &[header.as_bytes(), contents]);
+        self.making_room(name, write)
             .and_then(|()| sync_folder(parent))
             .map_err(|source| failure("write", &path, source))
     }
@@ -155,10 +161,64 @@ impl Folder {
         let path = self.path(name)?;
         let append = || {
             let mut file = File::options().append(true).open(&path)?;
-            file.write_all(contents)?;
-            file.sync_data()
+            let length = file.metadata()?.len();
+            let written = file.write_all(contents).and_then(|()| file.sync_data());
+            if written.is_err() {
+                // Half a record would count as damage once another follows it.
+                let _ = File::options()
+                    .write(true)
+                    .open(&path)
+                    .and_then(|file| file.set_len(length));
+            }
+            written
         };
-        append().map_err(|source| failure("write", &path, source))
+        self.making_room(name, append)
+            .map_err(|source| failure("write", &path, source))
+    }
+
+    /// Writes a file for the user to the state directory's folder of backups, and returns its path.
+    pub(crate) fn keep_backup(&self, name: &str, contents: &[u8]) -> Result<PathBuf, StorageError> {
+        let own = self.path("")?;
+        let folder = own.ancestors().nth(2).unwrap_or(&own).join(BACKUPS);
+        let path = folder.join(name);
+        self.making_room(name, || atomic_file::replace_private(&path, contents))
+            .and_then(|()| sync_folder(&folder))
+            .map_err(|source| failure("write", &path, source))?;
+        Ok(path)
+    }
+
+    /// Runs a write of the file `name`. While that finds the disk full, it deletes cached songs, the oldest first, and tries again.
+    pub(super) fn making_room(
+        &self,
+        name: &str,
+        write: impl Fn() -> io::Result<()>,
+    ) -> io::Result<()> {
+        let is_full = |result: &io::Result<()>| {
+            let kind = result.as_ref().err().map(io::Error::kind);
+            matches!(
+                kind,
+                Some(ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
+            )
+        };
+        let mut result = write();
+        if !is_full(&result) || name.starts_with(SONGS) {
+            return result;
+        }
+        let songs = self
+            .path
+            .iter()
+            .filter_map(|path| fs::read_dir(path.join(SONGS)).ok());
+        let mut songs = Vec::from_iter(songs.flatten().flatten());
+        songs.sort_by_cached_key(|song| song.metadata().and_then(|file| file.modified()).ok());
+        for song in songs {
+            if !is_full(&result) {
+                break;
+            }
+            if fs::remove_file(song.path()).is_ok() {
+                result = write();
+            }
+        }
+        result
     }
 
     /// Deletes a file, if it exists.
@@ -250,6 +310,33 @@ pub(crate) mod tests {
         for error in [forbidden, StorageError::NoFolder] {
             assert_eq!(error.cause(), Some(Cause::CannotStore));
         }
+    }
+
+    #[test]
+    fn oldest_songs_give_way_to_any_other_file_as_far_as_necessary() {
+        let scratch = Scratch::new("folder-room");
+        let folder = Folder::at(scratch.0.clone(), None);
+        for (name, written_s) in [("songs/a", 2), ("songs/b", 3), ("songs/c", 1)] {
+            folder.replace(name, FORMAT, b"song").unwrap();
+            let file = File::options()
+                .write(true)
+                .open(scratch.0.join(name))
+                .unwrap();
+            file.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(written_s))
+                .unwrap();
+        }
+        let songs = || fs::read_dir(scratch.0.join("songs")).unwrap().count();
+        let write = || {
+            if songs() > 1 {
+                Err(ErrorKind::StorageFull.into())
+            } else {
+                Ok(())
+            }
+        };
+        assert!(folder.making_room("songs/d", write).is_err());
+        assert_eq!(songs(), 3);
+        folder.making_room("site", write).unwrap();
+        assert!(scratch.0.join("songs/b").exists());
     }
 
     #[test]

@@ -6,6 +6,7 @@
 pub(crate) mod disk;
 pub(crate) mod folder;
 pub(crate) mod identity;
+pub(crate) mod plain;
 pub(crate) mod site_file;
 pub(crate) mod slots;
 pub(crate) mod threads;

@@ -1,5 +1,7 @@
-//! The site's document and the speaker's identity on a resident node's disk.
+//! The site's document on a node's disk, and the speaker's identity on a resident's.
 
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::disk::Disk;
@@ -13,21 +15,37 @@ use lanradio_timetable::alarm::mark_restored;
 use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 
-const FILE: &str = "site";
+pub(super) const FILE: &str = "site";
 const FORMAT: Format = Format {
     kind: "site",
+    version: 4,
+};
+const FORMAT_3: Format = Format {
     version: 3,
+    ..FORMAT
 };
 /// How long a starting or exiting node waits for the disk. A read that finishes later is merged when it arrives.
 const DISK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the disk is probed. An idle site writes nothing, so a disk that has turned read-only would be noticed only at the next edit.
 const PROBE_EVERY: Duration = Duration::from_secs(15);
 
+/// The backup of a site that the node has given up.
+#[derive(Clone)]
+pub(crate) struct Backup {
+    pub(crate) name: String,
+    /// Makes the file's text, which may take long.
+    pub(crate) text: Arc<dyn Fn() -> String + Send + Sync>,
+}
+
 /// Reads the files once, and then carries out the writes of a [`Site`].
 pub(crate) struct SiteFile {
     storage: Storage,
     disk_queue: DiskQueue<Done>,
-    identity: Identity,
+    /// `None` unless the node is resident.
+    identity: Option<Identity>,
+    /// The backups that have to be written before the document, and the path of one that has just been.
+    backups: Vec<Backup>,
+    backed_up: Option<PathBuf>,
     /// The identity on the disk; `None` until the disk has been read.
     stored: Option<Option<Identity>>,
     /// A read or write of the document is in the disk queue.
@@ -42,7 +60,8 @@ enum Done {
         Box<Contents>,
         Option<StorageError>,
     ),
-    Written(Result<(), StorageError>),
+    /// The paths of the backups that were written with the document.
+    Written(Result<Vec<PathBuf>, StorageError>),
     Probed {
         is_in_memory: bool,
     },
@@ -50,22 +69,27 @@ enum Done {
 }
 
 impl SiteFile {
-    /// Reads the files into `site`. The node uses `identity` if none is stored.
-    pub(crate) fn open(
+    /// A resident has an `identity`, which it uses if none is stored.
+    pub(crate) fn new(
         storage: &Storage,
-        identity: Identity,
-        site: &mut Site,
+        identity: Option<Identity>,
         now: Instant,
     ) -> Result<SiteFile, ThreadError> {
-        let mut file = SiteFile {
+        Ok(SiteFile {
             storage: storage.clone(),
             disk_queue: storage.disk_queue("site")?,
             identity,
+            backups: Vec::new(),
+            backed_up: None,
             stored: None,
-            is_busy: true,
+            is_busy: false,
             probe_at: now,
-        };
-        file.disk_queue.submit(now, |disk| {
+        })
+    }
+
+    /// Reads the files into `site`.
+    pub(crate) fn read(&mut self, site: &mut Site, now: Instant) {
+        self.is_busy = self.disk_queue.submit(now, |disk| {
             let (mut contents, trouble) = read(disk);
             if !has_flaw(Flaw::RestoredAlarmIsLive) {
                 mark_restored(&mut contents.document);
@@ -76,18 +100,36 @@ impl SiteFile {
                 trouble,
             ))
         });
-        file.take_results(site, now, DISK_TIMEOUT);
-        Ok(file)
+        self.take_results(site, now, DISK_TIMEOUT);
+    }
+
+    /// Writes a backup before the document is written again.
+    pub(crate) fn back_up(&mut self, backup: Backup) {
+        self.backups.push(backup);
+    }
+
+    /// The path of a backup that has just been written.
+    pub(crate) fn poll_backup(&mut self) -> Option<PathBuf> {
+        self.backed_up.take()
     }
 
     /// Starts a write that the site has asked for.
     pub(crate) fn write(&mut self, write: Write, site: &mut Site, now: Instant) {
-        self.is_busy = self.disk_queue.submit(now, move |disk| {
-            Ok(Done::Written(match &write {
-                Write::Append(bytes) => disk.append(FILE, bytes),
-                Write::Replace(bytes) => disk.replace(FILE, FORMAT, bytes),
-            }))
-        });
+        let backups = self.backups.clone();
+        let job = move |disk: &dyn Disk| {
+            let back_up =
+                |backup: &Backup| disk.keep_backup(&backup.name, (backup.text)().as_bytes());
+            let paths = backups.iter().map(back_up).collect::<Result<_, _>>()?;
+            match &write {
+                Write::Append(bytes) => disk.append(FILE, bytes)?,
+                Write::Replace(bytes) => disk.replace(FILE, FORMAT, bytes)?,
+                Write::Remove => disk.remove(FILE, FORMAT)?,
+            }
+            Ok(paths)
+        };
+        self.is_busy = self
+            .disk_queue
+            .submit(now, move |disk| Ok(Done::Written(job(disk))));
         if !self.is_busy {
             site.handle_written(false, now);
         }
@@ -99,6 +141,9 @@ impl SiteFile {
         if self.is_busy && self.disk_queue.hangs(now) {
             site.handle_disk_hang();
         }
+        let Some(identity) = &mut self.identity else {
+            return;
+        };
         if now >= self.probe_at && self.disk_queue.is_idle() {
             self.probe_at = now + PROBE_EVERY;
             self.disk_queue.submit(now, |disk| {
@@ -111,10 +156,10 @@ impl SiteFile {
             return;
         };
         if let Some(speaker) = site.presence().speaker {
-            self.identity.speaker = speaker.id;
+            identity.speaker = speaker.id;
         }
-        if stored.as_ref() != Some(&self.identity) {
-            let identity = stored.insert(self.identity.clone()).clone();
+        if stored.as_ref() != Some(identity) {
+            let identity = stored.insert(identity.clone()).clone();
             self.disk_queue.submit(now, move |disk| {
                 identity.write(disk).map(|()| Done::IdentityWritten)
             });
@@ -131,19 +176,25 @@ impl SiteFile {
             let errors = match result {
                 Ok(Done::Read(identity, contents, trouble)) => {
                     let stored = identity.as_ref().ok().cloned().flatten();
-                    self.identity = self.identity.clone().continuing(stored.as_ref());
+                    if let Some(own) = &mut self.identity {
+                        *own = own.clone().continuing(stored.as_ref());
+                        site.set_speaker_id(own.speaker);
+                        if own.is_doubtful {
+                            site.doubt_speaker_id();
+                        }
+                    }
                     self.stored = Some(stored);
                     self.is_busy = false;
-                    site.set_speaker_id(self.identity.speaker);
-                    if self.identity.is_doubtful {
-                        site.doubt_speaker_id();
-                    }
                     site.handle_read(&contents);
                     [identity.err(), trouble]
                 }
                 Ok(Done::Written(result)) => {
                     self.is_busy = false;
                     site.handle_written(result.is_ok(), now);
+                    if let Ok(paths) = &result {
+                        self.backups.drain(..paths.len());
+                        self.backed_up = paths.last().cloned().or(self.backed_up.take());
+                    }
                     [result.err(), None]
                 }
                 Ok(Done::Probed { is_in_memory }) => {
@@ -165,9 +216,16 @@ impl SiteFile {
 
 /// Reads as much of the document as is intact, and returns the error for the rest, if any. It blocks.
 pub(crate) fn read(disk: &dyn Disk) -> (Contents, Option<StorageError>) {
-    match disk.read(FILE, FORMAT, MAX_JOURNAL_BYTES) {
-        Ok(bytes) => {
-            let contents = Contents::parse(&bytes.unwrap_or_default());
+    let read = |format, parse: fn(&[u8]) -> Contents| {
+        let bytes = disk.read(FILE, format, MAX_JOURNAL_BYTES)?;
+        Ok(parse(&bytes.unwrap_or_default()))
+    };
+    let result = match read(FORMAT_3, Contents::parse_version_3) {
+        Err(StorageError::Newer(_)) => read(FORMAT, Contents::parse),
+        result => result,
+    };
+    match result {
+        Ok(contents) => {
             let damage = contents.is_damaged.then(|| disk.damaged(FILE));
             (contents, damage)
         }

@@ -43,6 +43,18 @@ impl DiskThreads {
     }
 }
 
+/// Looks for its folder only when its one disk queue is started, so a node that stores nothing has no thread and no folder.
+pub(crate) struct OnDemand<F> {
+    pub(crate) open: F,
+    pub(crate) waker: Waker,
+}
+
+impl<F: FnOnce() -> Folder + Clone + Send + 'static> Executor for OnDemand<F> {
+    fn start(&self, name: &str) -> Result<Box<dyn Worker>, ThreadError> {
+        DiskThreads::start(self.open.clone(), self.waker.clone())?.start(name)
+    }
+}
+
 impl Executor for DiskThreads {
     fn start(&self, name: &str) -> Result<Box<dyn Worker>, ThreadError> {
         let (jobs, waiting) = bounded::<Job>(MAX_JOBS);

@@ -15,8 +15,10 @@ pub struct RemoteArgs {
     #[arg(long, env = "LANRADIO_HTTP_NAME", value_name = "NAME", value_parser = values::http_name, value_delimiter = ',', hide_short_help = true)]
     pub http_name: Vec<String>,
     /// The highest volume that anybody can set for this room, from any computer.
-    #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT", default_value = "200", value_parser = values::volume, hide_short_help = true)]
-    pub max_volume: u16,
+    ///
+    /// It replaces the site's limit, which is 100 at first.
+    #[arg(long, env = "LANRADIO_MAX_VOLUME", value_name = "PERCENT",  value_parser = values::volume, hide_short_help = true)]
+    pub max_volume: Option<u16>,
     /// Who may control the music here from phones and other computers.
     ///
     /// With key, whoever has a password; this is the default if there is a passphrase, and everyone is the default otherwise. With guests,

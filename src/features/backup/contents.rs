@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::reporting::monitor::problem::list;
 use lanradio_catalog::{Catalog, FormerSongs, Song, SongId};
-use lanradio_core::site::Saved;
+use lanradio_core::site::{Saved, logins};
 use lanradio_sys::system::advice::{SETTINGS_FILE, SHOW_PASSPHRASE, STATE_FOLDERS};
 use lanradio_timetable::sounds::Recording;
 use lanradio_wire::site::{Key, Value};
@@ -16,7 +16,7 @@ use lanradio_wire::site::{Key, Value};
 const MAX_SOUND_BYTES: usize = 32 << 20;
 
 /// The name of each sound, and its recording if this computer has that.
-pub(super) type Sounds = Vec<(String, Option<Recording>)>;
+pub(crate) type Sounds = Vec<(String, Option<Recording>)>;
 
 /// The contents of a backup.
 #[derive(Debug, Default, PartialEq)]
@@ -52,6 +52,16 @@ impl Contents {
             ),
         }
         backup
+    }
+
+    /// Takes the logins out of the radios' addresses, for a reader who has not given the site's password.
+    pub(super) fn hide_logins(&mut self) {
+        if let Some(names) = remove_logins(Saved::radios_in_backup(&mut self.values)) {
+            let note = format!(
+                "It lacks the logins of these radios: {names}. A backup has them if it is made with the site's password, or while lanradio is stopped."
+            );
+            self.leave_out("logins", note);
+        }
     }
 
     /// Gives the playlists the ids that their songs have in `catalog`, and keeps only those `songs` that it lacks.
@@ -164,4 +174,24 @@ impl Contents {
     fn playlist_songs(&self) -> BTreeSet<SongId> {
         self.playlists().flat_map(|(_, songs)| songs).collect()
     }
+}
+
+/// Takes the logins out of the radios of a backup that a site without a passphrase restores. Returns a sentence about that.
+pub(super) fn refuse_logins<'a>(
+    radios: impl Iterator<Item = (&'a str, &'a mut String)>,
+) -> Option<String> {
+    let names = remove_logins(radios)?;
+    Some(format!(
+        "The logins of these radios were not restored: {names}. Give the site a passphrase with lanradio key, and restore the backup again."
+    ))
+}
+
+/// Returns the names of the radios that had a login, as a list.
+fn remove_logins<'a>(radios: impl Iterator<Item = (&'a str, &'a mut String)>) -> Option<String> {
+    let mut names = Vec::new();
+    for (name, address) in radios.filter(|(_, address)| logins::has_login(address)) {
+        *address = logins::without_login(address);
+        names.push(name);
+    }
+    list(names.into_iter())
 }

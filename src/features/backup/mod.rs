@@ -8,7 +8,7 @@ pub(crate) mod commands;
 mod contents;
 mod file;
 pub(crate) mod routes;
-mod stored;
+pub(crate) mod stored;
 #[cfg(test)]
 mod tests;
 mod values;

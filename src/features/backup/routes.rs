@@ -1,13 +1,14 @@
 //! The routes that export and import a backup.
 
 use axum::body::{Body, Bytes};
+use axum::extract::Query;
 use axum::http::{HeaderMap, Uri};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::contents::{Contents, Sounds};
+use super::contents::{Contents, Sounds, refuse_logins};
 use super::file::{self, MAX_BACKUP_BYTES};
 #[cfg(test)]
 use crate::api::description::Description;
@@ -23,10 +24,10 @@ use crate::features::site::report::Room;
 use crate::features::site::request::{EditSite, ExportSite, GetSite};
 use crate::features::timetable::request::{GetRecordings, GetSituation, RestoreSounds};
 use crate::reporting::monitor::problem::{Code, list};
-use lanradio_core::site::Edit;
+use lanradio_core::site::{Edit, Saved};
 
 /// A backup, as the text of its file.
-pub(super) const EXPORT: Endpoint<(), String> =
+pub(super) const EXPORT: Endpoint<ExportQuery, String> =
     Endpoint::new(Form::Get, "/api/v1/site/export", Timeout::List);
 /// Restores a backup.
 pub(super) const IMPORT: Endpoint<serde_json::Value, Restored> =
@@ -34,6 +35,15 @@ pub(super) const IMPORT: Endpoint<serde_json::Value, Restored> =
 
 /// Backups are handled one at a time, because each may take 100 MB of memory.
 static TURN: Semaphore = Semaphore::const_new(1);
+
+/// The query of [`EXPORT`].
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct ExportQuery {
+    /// Leave the radios' logins encrypted with the site's passphrase.
+    #[serde(default)]
+    pub(super) sealed: bool,
+}
 
 /// The response to an import.
 #[derive(Debug, Serialize, Deserialize)]
@@ -70,18 +80,33 @@ pub(crate) fn routes() -> Router {
 pub(crate) fn describe(api: &mut Description) {
     api.get(&EXPORT.path, "A backup of the site")
         .request::<ExportSite>()
+        .query::<ExportQuery>()
         .json::<file::Backup>();
     api.post(&IMPORT.path, "Restore a backup")
         .body::<file::Backup>()
         .json::<Restored>();
 }
 
-async fn export(client: RouteClient, Extension(library): Extension<SiteLibrary>) -> HttpResult {
+async fn export(
+    client: RouteClient,
+    Query(query): Query<ExportQuery>,
+    Extension(library): Extension<SiteLibrary>,
+) -> HttpResult {
     let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
     client.require_staff(why).await?;
     let sounds = sounds_of(&client).await?;
-    let values = client.call(ExportSite).await?;
-    let write = move || file::write(Contents::new(values, &library.catalog(), sounds));
+    let values = client
+        .call(ExportSite {
+            is_sealed: query.sealed,
+        })
+        .await?;
+    let write = move || {
+        let mut contents = Contents::new(values, &library.catalog(), sounds);
+        if !client.has_key {
+            contents.hide_logins();
+        }
+        file::write(contents)
+    };
     let (text, _turn) = off_thread(take_turn().await?, write).await?;
     Ok(content(JSON, Bytes::from_owner(Download { text, _turn })))
 }
@@ -106,7 +131,10 @@ async fn import(
         Ok((backup.missing_songs(&catalog), backup))
     };
     let (read, _turn) = off_thread(turn, read).await?;
-    let (mut missing, backup) = read?;
+    let (mut missing, mut backup) = read?;
+    if !client.has_key {
+        missing.extend(refuse_logins(Saved::radios_in_backup(&mut backup.values)));
+    }
     if !has_timetable && !backup.sounds.is_empty() {
         return Err(RequestError::NoTimetable);
     }

@@ -14,10 +14,10 @@ use crate::base::event_loop::{self, EventLoop};
 use crate::features::station::member::Member;
 use crate::network::transport::Transport;
 use crate::reporting::notice::Notice;
-use lanradio_wire::NodeId;
+
 use lanradio_wire::control::Message;
-use lanradio_wire::keys::Key;
-use lanradio_wire::relay::{MAX_TARGET_BYTES, Relaying, cipher};
+use lanradio_wire::keys::NONCE_BYTES;
+use lanradio_wire::relay::{MAX_TARGET_BYTES, Relaying};
 
 /// After this many consecutive failures, a standby lets another one try. Icecast holds the mount of a vanished source for 10 s.
 const MAX_FAILURES: u32 = 15;
@@ -56,15 +56,24 @@ impl Relays {
         self.connections.clear();
     }
 
-    /// Starts to relay the station to `mount`.
+    /// Starts to relay the station to `mount`. Without a passphrase, the standbys do not get its password.
     ///
     /// # Errors
     /// If the address is too long for the message that passes it to the standbys.
-    pub(crate) fn begin(&mut self, mount: &Mount, transport: &Transport) -> Result<(), AppError> {
-        let target = target_of(mount, transport.node, transport);
+    pub(crate) fn begin(
+        &mut self,
+        mount: &Mount,
+        transport: &Transport,
+        console: &mut dyn Console,
+    ) -> Result<(), AppError> {
+        if !transport.has_passphrase() {
+            console.warn("no other computer can take this relay over, because anybody on the network could read its password; give the site a passphrase with lanradio key");
+        }
+        let target = target_of(mount, transport).unwrap_or_default();
         if target.len() > MAX_TARGET_BYTES {
             return Err(AppError::Refused(format!(
-                "the Icecast address and password are longer than {MAX_TARGET_BYTES} bytes together; choose shorter ones"
+                "the Icecast address and password are longer than {} bytes together; choose shorter ones",
+                MAX_TARGET_BYTES - NONCE_BYTES
             )));
         }
         let name = blake3::hash(mount.to_string().as_bytes())
@@ -134,7 +143,9 @@ impl Relays {
             let relays = member.engine.relays_mut();
             match (&connection.origin, state) {
                 // Replace the standbys' password only once the server has accepted this one.
-                (Some(own), State::Connected | State::Taken) => relays.begin(own.clone(), now),
+                (Some(own), State::Connected | State::Taken) if transport.has_passphrase() => {
+                    relays.begin(own.clone(), now)
+                }
                 (None, _) if connection.failures >= MAX_FAILURES => {
                     relays.handle_failed(*name, now)
                 }
@@ -143,7 +154,9 @@ impl Relays {
         }
         let relays = member.engine.relays_mut();
         for (name, Connection { mount, .. }) in &self.connections {
-            relays.retarget(*name, |origin| target_of(mount, origin, transport));
+            if let Some(target) = target_of(mount, transport) {
+                relays.retarget(*name, target);
+            }
         }
         let new = relays
             .own()
@@ -179,33 +192,16 @@ impl Relays {
 }
 
 /// Encrypts the mount's address with the current key, because standbys may have retired the key that the relay started with.
-fn target_of(mount: &Mount, origin: NodeId, transport: &Transport) -> Vec<u8> {
-    let keys = transport
-        .target
-        .passphrase
-        .as_ref()
-        .map(|passphrase| passphrase.keys());
-    let key = keys.as_ref().map(|keys| &keys.first);
-    cipher(mount.in_full().as_bytes(), origin, key)
+fn target_of(mount: &Mount, transport: &Transport) -> Option<Vec<u8>> {
+    let keys = transport.target.passphrase.as_ref()?.keys();
+    Some(keys.first.encrypt(mount.in_full().as_bytes()))
 }
 
 /// Decrypts the mount of a `Relaying` message, with whichever key fits.
 fn mount_of(relaying: &Relaying, transport: &Transport) -> Option<Mount> {
-    let read = |key: Option<&Key>| {
-        String::from_utf8(cipher(&relaying.target, relaying.origin, key))
-            .ok()?
-            .parse()
-            .ok()
-    };
-    match transport
-        .target
-        .passphrase
-        .as_ref()
-        .map(|passphrase| passphrase.keys())
-    {
-        Some(keys) => keys.all().find_map(|key| read(Some(key))),
-        None => read(None),
-    }
+    let keys = transport.target.passphrase.as_ref()?.keys();
+    let address = keys.all().find_map(|key| key.decrypt(&relaying.target))?;
+    String::from_utf8(address).ok()?.parse().ok()
 }
 
 impl Connection {

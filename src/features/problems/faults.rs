@@ -191,7 +191,12 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("a change of {subject} at {name} was overruled by one that was made elsewhere"),
             "check that setting, and change it again if necessary",
         ),
-        Cause::ListenerLost => Condition::new(
+        Cause::SiteGivenUp => Condition::new(
+Code::SiteGivenUp,
+format!("{name} has joined this site, and has left its former rules and settings in backups/{subject} in its state directory"),
+"if this site is to have them, including those settings, run lanradio site import with that file there",
+).on_computer(name),
+Cause::ListenerLost => Condition::new(
             Code::RoomOffline,
             format!("{subject} is offline"),
             "check its power and its network; if it is gone for good, dismiss it on the web page or with lanradio dismiss",

@@ -15,7 +15,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::features::library::service::SiteLibrary;
-use crate::features::site::problems::offline_speakers;
+use crate::features::site::problems::{offline_speakers, other_site, radio_logins};
 use crate::reporting::monitor::problem::{Code, Condition, Problem};
 use crate::reporting::notice::Notice;
 use lanradio_core::site::{FaultLog, Reported, Site, Symptom, View};
@@ -157,6 +157,8 @@ fn conditions(
     let mut all = inputs.timetable;
     if site.is_settled(now) {
         all.extend(offline_speakers(view));
+        all.extend(other_site(site));
+        all.extend(radio_logins(site));
     }
     if has_started {
         all.extend(folders::conditions(inputs.library, &site.saved()));

@@ -272,7 +272,7 @@ impl ResidentService {
 }
 
 fn is_on_air(site: &Site, station: &str) -> bool {
-    let mut others = site.neighbours().map(|neighbour| &neighbour.presence);
+    let mut others = site.all_neighbours().map(|neighbour| &neighbour.presence);
     others.any(|other| {
         other.playback != Playback::Waiting
             && other

@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::documents::{Edited, Playlist, PlaylistPage, PlaylistSong};
+use super::routes::commands::SaveRadio;
 use super::routes::songs::PlaylistSongs;
 use super::routes::{PLAYLISTS, PlaylistQuery, RADIOS, playlist_page};
 use crate::api::command::Command;
@@ -13,11 +14,12 @@ use crate::api::endpoint::UNNAMED;
 use crate::base::address::shown;
 use crate::base::console::title_of;
 use crate::base::error::AppError;
-use crate::features::site::commands::warn_unless_stored;
+use crate::features::site::commands::note_replacement;
 use crate::network::client::CommandClient;
 use crate::reporting::monitor::health_details::of_length;
 use crate::reporting::monitor::table::columns;
 use lanradio_catalog::MAX_PLAYLIST_ENTRIES;
+use lanradio_core::site::{Refusal, logins};
 use lanradio_sys::terminal::sanitize;
 
 /// The longest page of songs that a node returns.
@@ -46,7 +48,7 @@ pub(crate) fn playlists(client: &mut CommandClient<'_>, as_json: bool) -> Result
     Ok(list(["playlist", "songs"], rows, empty))
 }
 
-/// Returns the output of `radio`. Only the JSON form includes the logins and tokens in the addresses.
+/// Returns the output of `radio`. Only the JSON form includes the queries of the addresses.
 ///
 /// # Errors
 /// If no node answers.
@@ -95,7 +97,7 @@ pub(crate) fn choose(client: &CommandClient<'_>, name: &str, words: &[String]) -
     }
 }
 
-/// Sends a command that puts songs into a playlist, and says which they were.
+/// Sends a command that puts songs into a playlist, and says which they were. Returns whether it has replaced anything.
 ///
 /// # Errors
 /// If no node answers, or the command is refused.
@@ -103,7 +105,7 @@ pub(crate) fn store(
     client: &mut CommandClient<'_>,
     playlist: &str,
     command: &impl Command<Response = Edited>,
-) -> Result<(), AppError> {
+) -> Result<bool, AppError> {
     let Edited { done, songs } = client.command(command)?;
     if let Some(songs) = songs {
         let [title, artist] =
@@ -122,26 +124,55 @@ pub(crate) fn store(
             ));
         }
     }
-    warn_unless_stored(done.is_stored(), client.console);
+    Ok(done.has_replaced())
+}
+
+/// Sends a command, and then shows the line `confirmation`.
+///
+/// # Errors
+/// If no node answers, or the command is refused.
+pub(crate) fn edit(
+    client: &mut CommandClient<'_>,
+    command: &impl Command<Response = Edited>,
+    confirmation: &str,
+) -> Result<(), AppError> {
+    client.command(command)?;
+    client.note(confirmation);
     Ok(())
 }
 
-/// Sends commands in order, and then shows the line `confirmation`.
+/// Runs `radio add`.
 ///
 /// # Errors
-/// If no node answers, or a command is refused.
-pub(crate) fn edit(
+/// If no node answers, or the command is refused.
+pub(crate) fn save_radio(
     client: &mut CommandClient<'_>,
-    commands: &[impl Command<Response = Edited>],
-    confirmation: &str,
+    name: &str,
+    address: &str,
 ) -> Result<(), AppError> {
-    let mut is_stored = true;
-    for command in commands {
-        is_stored = client.command(command)?.done.is_stored();
-    }
-    client.note(confirmation);
-    warn_unless_stored(is_stored, client.console);
+    let command = SaveRadio {
+        name: name.into(),
+        address: protected(client, address)?,
+    };
+    let done = client.command(&command)?.done;
+    client.note(&format!("saved the radio {name}"));
+    note_replacement(done.has_replaced(), "its earlier address", client);
     Ok(())
+}
+
+/// An address as it may be sent to a node. Its login is sealed, or else stays on this computer.
+///
+/// # Errors
+/// If it has a login, the site has no passphrase, and no node is running on this computer.
+pub(crate) fn protected(client: &mut CommandClient<'_>, address: &str) -> Result<String, AppError> {
+    let address = address.trim();
+    match client.keys() {
+        Some(keys) => Ok(logins::seal(address, &keys.first)),
+        None if !logins::has_login(address) || client.keep_to_own_computer() => Ok(address.into()),
+        None => Err(AppError::Refused(
+            Refusal::LoginWithoutPassphrase.to_string(),
+        )),
+    }
 }
 
 /// Fetches all pages of a playlist, and joins them.

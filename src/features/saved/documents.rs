@@ -98,7 +98,7 @@ pub(crate) struct Radios {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Radio {
-    /// Only staff see it, because it may contain a password.
+    /// Its address, without the login. Only staff see it, because its query may contain a token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) address: Option<String>,
     /// Its name.

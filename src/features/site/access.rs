@@ -18,7 +18,7 @@ use lanradio_core::site::{Edit, SavedEdit, Site};
 /// clients.
 pub(crate) fn runs_node(caller: Caller, site: &Site) -> bool {
     let computer = caller.computer();
-    site.neighbours()
+    site.all_neighbours()
         .any(|node| Some(node.addr.ip()) == computer)
 }
 

@@ -47,7 +47,7 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
         Some(confirmation.map(|confirmation| (known.effect.clone(), confirmation)))
     }
 
-    /// Applies an edit to `site`, or passes its refusal to the client. Returns whether it was applied.
+    /// Applies an edit to `site`, or passes its refusal to the client.
     pub(crate) fn apply(
         &mut self,
         site: &mut Site,
@@ -56,12 +56,11 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
         effect: E,
         reply: Reply<R>,
         now: Instant,
-    ) -> bool {
+    ) {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
         if let Err(refusal) = site.handle_edit(ticket, edit, now) {
-            reply.refuse(refusal.into());
-            return false;
+            return reply.refuse(refusal.into());
         }
         if self.recent.len() >= MAX_REMEMBERED {
             self.recent.pop_front();
@@ -73,7 +72,14 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
             confirmation: None,
         });
         self.waiting.insert(ticket, (effect, reply));
-        true
+    }
+
+    /// Passes an error to the client of an edit that the site has taken back, if the ticket is one of these. It may then try again.
+    pub(crate) fn refuse(&mut self, ticket: u64, error: &RequestError) {
+        self.recent.retain(|known| known.ticket != ticket);
+        if let Some((_, reply)) = self.waiting.remove(&ticket) {
+            reply.refuse(error.clone());
+        }
     }
 
     /// Takes the site's confirmation, and returns the edit's effect and client if the ticket is one of these.

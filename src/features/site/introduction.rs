@@ -36,7 +36,7 @@ impl Introduction {
     /// Queries the leader if that is due. Its answer starts the comparison of the documents.
     pub(super) fn handle_timeout(&mut self, site: &mut Site, now: Instant) {
         if self.query_at.take_if(|at| *at <= now).is_some()
-            && site.neighbours().all(|node| node.addr != self.leader)
+            && site.all_neighbours().all(|node| node.addr != self.leader)
         {
             site.send(Destination::Node(self.leader), Body::Query);
             self.query_at = Some(now + self.delay.advance());

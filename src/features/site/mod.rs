@@ -8,6 +8,7 @@ pub(crate) mod edits;
 pub(crate) mod ended_stations;
 pub(crate) mod forwarder;
 mod introduction;
+pub(crate) mod keeping;
 pub(crate) mod problems;
 pub mod report;
 pub mod request;

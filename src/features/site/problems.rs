@@ -1,7 +1,7 @@
-//! The problems that follow from the site's document: rooms that are offline, and the name of an edit that was overruled.
+//! The problems that follow from the site's document: rooms that are offline, another site, radios' logins, and the name of an edit that was overruled.
 
-use crate::reporting::monitor::problem::{Code, Condition};
-use lanradio_core::site::{Site, Symptom, View};
+use crate::reporting::monitor::problem::{Code, Condition, list};
+use lanradio_core::site::{Site, Symptom, View, logins};
 use lanradio_wire::site::{Cause, Key};
 
 /// The resident speakers that are not running.
@@ -13,6 +13,46 @@ pub(crate) fn offline_speakers(view: &View) -> impl Iterator<Item = Condition> {
             offline_speaker(room.name(), &id, room.main().is_online())
         })
     })
+}
+
+/// The condition of a site that stays apart from another on its network.
+pub(crate) fn other_site(site: &Site) -> Option<Condition> {
+    let names = list(site.nodes_apart().map(|node| node.presence.name.as_str()))?;
+    let text = format!(
+        "another site is running on this network, on {names}; the two share no rules, settings or alarm"
+    );
+    let remedy = "run lanradio site join on the computer that was brought here; it leaves its own rules and settings in a backup";
+    Some(Condition::new(Code::OtherSite, text, remedy).about("site"))
+}
+
+/// The radios whose logins anybody can read, or this node cannot.
+pub(crate) fn radio_logins(site: &Site) -> Vec<Condition> {
+    let condition = |name: &str, address: &str| {
+        let (state, remedy) = if logins::is_sealed(address) {
+            (
+                "was saved under another passphrase",
+                "save the radio again with its whole address",
+            )
+        } else if site.keys().is_none() && logins::has_login(address) {
+            (
+                "can be read by anybody on the network",
+                "give the site a passphrase with lanradio key, or remove the radio",
+            )
+        } else {
+            return None;
+        };
+        Some(Condition::new(
+            Code::RadioLogin,
+            format!("the login of the radio {name} {state}"),
+            remedy,
+        ))
+    };
+    let saved = site.saved();
+    saved
+        .radios
+        .iter()
+        .filter_map(|radio| condition(&radio.name, &radio.address))
+        .collect()
 }
 
 /// The condition of a site whose rules have no trusted time.

@@ -10,12 +10,12 @@ use crate::api::role::GetRole;
 use crate::features::library::request::EnqueueAt;
 pub use crate::features::library::request::GetSaved;
 use crate::output::device::listing::Device;
-use lanradio_core::site::{Edit, Move};
+use lanradio_core::site::{ChangeId, Edit, Move};
 use lanradio_wire::site::{Key, Value};
 
 calls! {
     /// A request about the whole site.
-    SiteCall { GetSite, ExportSite, EditSite, GetSaved, GetRole }
+    SiteCall { GetSite, ExportSite, EditSite, UndoChange, JoinSite, GetSaved, GetRole }
 }
 
 calls! {
@@ -40,7 +40,10 @@ impl Request for GetSite {
 
 /// The document's values that belong in a backup.
 #[derive(Debug)]
-pub struct ExportSite;
+pub struct ExportSite {
+    /// Leave the radios' logins encrypted.
+    pub is_sealed: bool,
+}
 
 impl Request for ExportSite {
     type Response = Vec<(Key, Value)>;
@@ -61,6 +64,56 @@ impl Request for EditSite {
     type Response = Done;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+}
+
+/// Takes a change back, and responds once that is confirmed.
+#[derive(Debug)]
+pub struct UndoChange {
+    /// Identifies the command across retries.
+    pub number: u64,
+    /// `None` for the latest change that can be undone.
+    pub change: Option<ChangeId>,
+}
+
+impl Request for UndoChange {
+    type Response = Undone;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The response to an undo. Its own `change` takes the undo back.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(
+    test,
+    derive(schemars::JsonSchema),
+    schemars(rename = "SiteChangeUndone")
+)]
+pub struct Undone {
+    /// The confirmation of the undo.
+    #[serde(flatten)]
+    pub done: Done,
+    /// What the change had done, as in "deleted the playlist Morning".
+    pub undone: String,
+}
+
+/// Makes this node's site join the other one on its network.
+#[derive(Debug)]
+pub struct JoinSite;
+
+impl Request for JoinSite {
+    type Response = Joined;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The response of a computer that has given up its site.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "SiteJoined"))]
+pub struct Joined {
+    /// Always true.
+    pub done: bool,
+    /// The name of the backup of its former site, in the folder `backups` of its state directory.
+    pub backup: String,
 }
 
 /// A GET request for a node of a station. The response is that node's JSON document.

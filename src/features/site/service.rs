@@ -7,23 +7,22 @@ use std::net::SocketAddr;
 
 use super::edits::{Edits, NO_TICKET};
 use super::introduction::Introduction;
+use super::keeping::{Keeper, backup_name};
 use super::report::Report;
-use super::request::SiteCall;
+use super::request::{Joined, SiteCall, Undone};
 use crate::api::access::Caller;
+use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::request::{Call, Done, PreparedResponse, Reply};
 use crate::api::role::Me;
-use crate::base::storage::Storage;
-use crate::base::storage::identity::Identity;
-use crate::base::storage::site_file::SiteFile;
+
 use crate::reporting::notice::{Merge, Notice};
 use lanradio_core::site::{
-    Confirmation, Edit, GuestMode, Origin, Replacement, Site, Write, backup,
+    Change, Confirmation, Document, Edit, GuestMode, Origin, Replacement, Saved, Site, logins,
 };
-use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::Timetable;
-use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::SpeakerId;
+use lanradio_wire::keys::Keyring;
+use lanradio_wire::site::{Identity, Key, SpeakerId, Value};
 use lanradio_wire::time::Instant;
 
 /// What the service needs from the rest of the node.
@@ -35,18 +34,13 @@ pub(crate) enum Output {
     Report(Reply<Report>),
     /// Respond with this client's role, which depends on the station's members.
     Role(Caller, Reply<Me>),
-    /// No speaker is called `old` any more. `new` addresses those that were.
-    Renamed {
-        old: String,
-        new: String,
-    },
 }
 
 /// This node's duties towards its site.
 pub(crate) struct SiteService {
-    /// `None` unless the node is resident.
-    file: Option<SiteFile>,
-    edits: Edits<(), Done>,
+    pub(crate) keeper: Keeper,
+    /// Each undo is remembered with the words for what it takes back.
+    edits: Edits<String, Undone>,
     /// This node's `--control`.
     control: Control,
     /// The node has `--control guests`, and is still starting.
@@ -63,19 +57,16 @@ pub(crate) struct SiteService {
 }
 
 impl SiteService {
-    /// A resident reads its files into `site` first, and uses `identity` if it has stored none. A host leaves the setting for guests to the
-    /// node that started it.
+    /// A host leaves the setting for guests to the node that started it.
     pub(crate) fn start(
         site: &mut Site,
-        storage: Option<&Storage>,
-        identity: Identity,
+        keeper: Keeper,
         control: Control,
         is_host: bool,
         now: Instant,
-    ) -> Result<SiteService, ThreadError> {
-        let open = |storage| SiteFile::open(storage, identity, site, now);
+    ) -> SiteService {
         let mut service = SiteService {
-            file: storage.map(open).transpose()?,
+            keeper,
             edits: Edits::new(NO_TICKET + 1),
             control,
             announces_guests: control == Control::Guests && !is_host,
@@ -86,7 +77,7 @@ impl SiteService {
             outputs: VecDeque::new(),
         };
         service.announce_guests(site, now);
-        Ok(service)
+        service
     }
 
     /// What clients that are not members may do here.
@@ -111,13 +102,38 @@ impl SiteService {
     ) {
         match call {
             SiteCall::GetSite(call) => self.outputs.push_back(Output::Report(call.reply)),
-            SiteCall::ExportSite(call) => call.respond(|_| {
-                let origins = Origin::backup(site.document(), site.presence().identity);
-                Ok([backup(site.document()), origins].concat())
+            SiteCall::ExportSite(call) => call.respond(|request| {
+                let keys = site.keys().filter(|_| !request.is_sealed);
+                Ok(backup_values(
+                    site.document(),
+                    site.presence().identity,
+                    keys,
+                ))
             }),
             SiteCall::EditSite(Call { request, reply }) => {
                 self.handle_edit(request.number, request.edit, reply, site, now);
             }
+            SiteCall::UndoChange(Call { request, reply }) => {
+                if let Some(result) = self.edits.repeated(request.number) {
+                    return reply.send(result.map(undone));
+                }
+                match Change::find(site.document(), request.change) {
+                    Ok((id, change)) => self.edits.apply(
+                        site,
+                        request.number,
+                        Edit::Undo(id),
+                        change.what,
+                        reply,
+                        now,
+                    ),
+                    Err(refusal) => reply.refuse(refusal.into()),
+                }
+            }
+            SiteCall::JoinSite(call) => call.respond(|_| {
+                let backup = backup_name(site.document());
+                site.join_other_site(now)?;
+                Ok(Joined { done: true, backup })
+            }),
             SiteCall::GetSaved(call) => call.respond(|_| Ok(site.saved())),
             SiteCall::GetRole(call) => self.outputs.push_back(Output::Role(caller, call.reply)),
         }
@@ -127,41 +143,36 @@ impl SiteService {
     pub(crate) fn handle_edit(
         &mut self,
         number: u64,
-        edit: Edit,
+        mut edit: Edit,
         reply: Reply<Done>,
         site: &mut Site,
         now: Instant,
     ) {
+        let reply = reply.map(|response: Undone| response.done);
         if let Some(result) = self.edits.repeated(number) {
-            return reply.send(result.map(|((), confirmation)| confirmation.into()));
+            return reply.send(result.map(undone));
         }
-        if let Edit::Import(values) = &edit
-            && let Err(refusal) = Timetable::check_backup(site.document(), values)
-        {
-            return reply.refuse(refusal.into());
+        if let Edit::Import(values) = &mut edit {
+            if let Err(refusal) = Timetable::check_backup(site.document(), values) {
+                return reply.refuse(refusal.into());
+            }
+            Timetable::bind_backup(site.document(), values);
         }
-        let renamed = match &edit {
-            Edit::Rename(room, name) => renaming(site, room, name.as_deref()),
-            _ => None,
-        };
-        if self.edits.apply(site, number, edit, (), reply, now) {
-            self.outputs.extend(renamed);
-        }
+        self.edits
+            .apply(site, number, edit, String::new(), reply, now);
     }
 
     /// Answers the edit that has waited under `ticket`, if it is one of this service.
     pub(crate) fn handle_confirmation(&mut self, ticket: u64, confirmation: Confirmation) {
-        if let Some(((), reply)) = self.edits.confirm(ticket, confirmation) {
-            let response = reply.prepare(Ok(confirmation.into()));
+        if let Some((what, reply)) = self.edits.confirm(ticket, confirmation) {
+            let response = reply.prepare(Ok(undone((what, confirmation))));
             self.outputs.push_back(Output::Respond(response));
         }
     }
 
-    /// Starts a write that the site has asked for.
-    pub(crate) fn handle_write(&mut self, write: Write, site: &mut Site, now: Instant) {
-        if let Some(file) = &mut self.file {
-            file.write(write, site, now);
-        }
+    /// Refuses the edit that has waited under `ticket`, if it is one of this service.
+    pub(crate) fn handle_refusal(&mut self, ticket: u64, error: &RequestError) {
+        self.edits.refuse(ticket, error);
     }
 
     /// Notes a value that a merge has replaced.
@@ -188,9 +199,8 @@ impl SiteService {
 
     /// Takes the results of the disk work, and handles the site's deadlines.
     pub(crate) fn handle_timeout(&mut self, site: &mut Site, now: Instant) {
-        if let Some(file) = &mut self.file {
-            file.poll(site, now);
-        }
+        let warning = self.keeper.poll(site, now).map(Notice::Warning);
+        self.outputs.extend(warning.map(Output::Notice));
         site.handle_timeout(now);
     }
 
@@ -202,13 +212,6 @@ impl SiteService {
                 .push_back(Output::Notice(Notice::Merged(merge)));
         }
         self.announce_guests(site, now);
-    }
-
-    /// Waits a moment for the running writes, before the node exits.
-    pub(crate) fn finish_writes(&mut self, site: &mut Site, now: Instant) {
-        if let Some(file) = &mut self.file {
-            file.finish(site, now);
-        }
     }
 
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
@@ -224,7 +227,7 @@ impl SiteService {
             } else {
                 GuestMode::Wishes
             };
-            let _ = site.handle_edit(NO_TICKET, Edit::Guests(mode), now);
+            let _ = site.write(mode.changes());
         }
         self.announces_guests &= !site.is_settled(now);
     }
@@ -254,16 +257,24 @@ impl SiteService {
     }
 }
 
-/// The output for renaming `room`. `None` if another speaker keeps the old name.
-fn renaming(site: &Site, room: &str, name: Option<&str>) -> Option<Output> {
-    let view = site.view();
-    let renamed = view.find(room).ok()?;
-    let first = renamed.first()?;
-    let speakers = view.rooms.iter().flat_map(|room| &room.speakers);
-    let namesakes = speakers.filter(|speaker| is_same_name(&speaker.name, &first.name));
-    (namesakes.count() == renamed.len()).then(|| Output::Renamed {
-        old: first.name.clone(),
-        // Without a new name, use the speaker's id: the room reverts to its host name, which only its own computer knows.
-        new: name.map_or_else(|| first.info.id.to_string(), |name| name.trim().into()),
-    })
+/// The values for a backup of a site. The radios' logins are opened as far as `keys` allow.
+pub(crate) fn backup_values(
+    document: &Document,
+    identity: Option<Identity>,
+    keys: Option<&Keyring>,
+) -> Vec<(Key, Value)> {
+    let mut values = [
+        Timetable::backup(document),
+        Origin::backup(document, identity),
+    ]
+    .concat();
+    for (_, address) in Saved::radios_in_backup(&mut values) {
+        *address = logins::open(address, keys);
+    }
+    values
+}
+
+fn undone((undone, confirmation): (String, Confirmation)) -> Undone {
+    let done = confirmation.into();
+    Undone { done, undone }
 }

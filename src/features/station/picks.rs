@@ -6,9 +6,9 @@ use super::music_source::Terms;
 use super::music_source::wishes::recorded_stop;
 use super::participant::Participant;
 use crate::api::error::RequestError;
-use crate::features::library::request::PickCall;
+use crate::features::library::request::{Choice, PickCall};
 use crate::sources::radio::Reach;
-use lanradio_core::site::{Saved, Site};
+use lanradio_core::site::{Saved, Site, logins};
 use lanradio_wire::NodeId;
 use lanradio_wire::time::Instant;
 
@@ -49,13 +49,18 @@ impl Picks {
     /// Takes a request to enqueue, undo or withdraw at this node's station.
     pub(crate) fn handle_call(
         &self,
-        call: PickCall,
+        mut call: PickCall,
         participant: &mut Participant,
         site: &Site,
         now: Instant,
     ) {
         if !self.has_library {
             return call.refuse(RequestError::NoLibrary);
+        }
+        if let PickCall::Enqueue(call) = &mut call
+            && let Choice::Address(address) = &mut call.request.choice
+        {
+            *address = playable(address, site);
         }
         let terms = Terms {
             saved: site.saved(),
@@ -65,4 +70,15 @@ impl Picks {
         };
         participant.handle_pick_request(call, terms, now);
     }
+}
+
+/// Opens a sealed address, and gives the listed address of a radio its login back.
+fn playable(address: &str, site: &Site) -> String {
+    let address = logins::open(address, site.keys());
+    let saved = site.saved();
+    let radio = saved
+        .radios
+        .iter()
+        .find(|radio| radio.listed_address() == address);
+    radio.map_or(address, |radio| radio.address.clone())
 }

@@ -186,8 +186,15 @@ pub(crate) struct Done {
     pub(crate) done: bool,
     /// Whether the running rooms have the change.
     pub(crate) applied: bool,
-    /// Whether a resident's disk has it.
+    /// Whether a disk has it. Only the alarm is confirmed without that.
     pub(crate) stored: bool,
+    /// The id by which `POST /api/v1/site/undo` takes the change back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub(crate) change: Option<lanradio_core::site::ChangeId>,
+    /// True if the change has replaced or removed something.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) replaced: bool,
     /// Sentences about what will not work, such as the rooms in which the alarm cannot sound.
     pub(crate) warnings: Vec<String>,
     /// The ids of the added or changed rules, including those that the timetable had already.

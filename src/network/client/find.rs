@@ -112,6 +112,18 @@ pub(crate) fn find_nodes(transport: &mut Transport) -> Vec<SocketAddr> {
         .collect()
 }
 
+/// The HTTP addresses of the nodes on this computer.
+pub(super) fn find_own_nodes(transport: &mut Transport) -> Vec<SocketAddr> {
+    let own = transport.system.sockets.local_addr().ip();
+    let is_own = |ip, beacon: &Beacon| {
+        ip == own && beacon.presence.http_port != 0 && !beacon.presence.is_host
+    };
+    let nodes = find_beacons(transport, MAX_QUERIES, is_own).into_iter();
+    nodes
+        .filter_map(|(at, beacon)| is_own(at.ip(), &beacon).then_some(at))
+        .collect()
+}
+
 /// Queries the site up to `queries` times, and returns the beacons by their nodes' HTTP addresses. The search ends soon after a beacon
 /// that `is_enough`, which also gets its sender's IP address.
 pub(crate) fn find_beacons(

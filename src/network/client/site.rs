@@ -5,13 +5,14 @@ use std::net::SocketAddr;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::find::find_nodes;
+use super::find::{find_nodes, find_own_nodes};
 use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::base::error::AppError;
 use crate::network::http_client::FetchError;
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::keys::Keyring;
 
 impl CommandClient<'_> {
     /// Asks any node of the site.
@@ -79,6 +80,17 @@ impl CommandClient<'_> {
     ) -> Result<R, AppError> {
         self.send_to_site(&Request::new(&endpoint, query, file)?)?
             .parse()
+    }
+
+    /// Sends the following requests to a node on this computer. Returns false if there is none.
+    pub(crate) fn keep_to_own_computer(&mut self) -> bool {
+        self.nodes = find_own_nodes(self.transport);
+        !self.nodes.is_empty()
+    }
+
+    /// The site's keys, if it has a passphrase.
+    pub(crate) fn keys(&self) -> Option<Keyring> {
+        Some(self.transport.target.passphrase.as_ref()?.keys())
     }
 
     /// The error of a command that has found no node.

@@ -122,7 +122,7 @@ impl<P: Platform> Transport<P> {
                     if searches {
                         self.send_to_hosts(
                             &sealed,
-                            &site.neighbours().map(|node| node.addr.ip()).collect(),
+                            &site.all_neighbours().map(|node| node.addr.ip()).collect(),
                         );
                     }
                 }

@@ -57,6 +57,8 @@ pub enum Code {
     RoomOffline,
     /// A computer runs a release of lanradio with an older or newer protocol, so it is cut off from the site.
     OtherProtocol,
+    /// A computer belongs to another site, so it shares no rules, settings or alarm with this one.
+    OtherSite,
     /// A room's sound device is missing or broken.
     NoDevice,
     /// A room is muted in its computer's sound settings.
@@ -115,6 +117,10 @@ pub enum Code {
     PlaylistIncomplete,
     /// An edit has lost to one that was made elsewhere at about the same time.
     EditOverruled,
+    /// A computer has given up its own site for this one, and has written a backup.
+    SiteGivenUp,
+    /// A radio's login is not protected by the site's passphrase, or cannot be read with it.
+    RadioLogin,
     /// A problem that only a later release can name.
     #[serde(other)]
     Other,
@@ -168,9 +174,10 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 32] = [
+    pub(crate) const ALL: [Code; 35] = [
         Code::RoomOffline,
         Code::OtherProtocol,
+        Code::OtherSite,
         Code::NoDevice,
         Code::OutputMuted,
         Code::RoomMuted,
@@ -200,6 +207,8 @@ impl Code {
         Code::FilesLeftOut,
         Code::PlaylistIncomplete,
         Code::EditOverruled,
+        Code::SiteGivenUp,
+        Code::RadioLogin,
         Code::Other,
     ];
 
@@ -219,7 +228,9 @@ impl Code {
             | Code::RuleUnheard
             | Code::FilesLeftOut
             | Code::PlaylistIncomplete
-            | Code::EditOverruled => Level::Note,
+            | Code::EditOverruled
+            | Code::SiteGivenUp
+            | Code::RadioLogin => Level::Note,
             _ => Level::Urgent,
         }
     }

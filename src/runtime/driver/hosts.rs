@@ -21,14 +21,14 @@ use crate::network::transport::{NetworkConfig, System, Transport};
 use crate::runtime::config::{NodeConfig, SiteOptions};
 use crate::runtime::services::Services;
 use crate::sources::encoder::Encoding;
-use lanradio_core::site::OFF;
+use lanradio_core::site::{Document, OFF};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
-use lanradio_wire::NodeId;
+
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::{Field, Key};
+use lanradio_wire::site::Identity;
 
 /// The most stations that one process hosts. Each takes threads, ports and memory for music.
 const MAX_HOSTS: usize = 8;
@@ -65,8 +65,8 @@ struct HostConfig {
     target: Target,
     node: NodeConfig,
     encoding: Encoding,
-    /// The parent node's id, and its copy of the site's document.
-    document: (NodeId, Vec<(Key, Field)>),
+    /// The parent node's copy of the site.
+    site: (Document, Option<Identity>),
 }
 
 impl Host {
@@ -184,7 +184,7 @@ impl Hosts {
 fn host_config(station: &str, parent: &Services<System>) -> HostConfig {
     let transport = &parent.transport;
     let remotes = &parent.config().remotes;
-    let fields = parent.site().document().fields();
+
     HostConfig {
         network: NetworkConfig {
             name: Some(format!("{} (library)", transport.name)),
@@ -223,11 +223,9 @@ fn host_config(station: &str, parent: &Services<System>) -> HostConfig {
             levels: remotes.levels,
             ..Encoding::default()
         },
-        document: (
-            parent.site().process(),
-            fields
-                .map(|(key, field)| (key.clone(), field.clone()))
-                .collect(),
+        site: (
+            parent.site().document().clone(),
+            parent.site().presence().identity,
         ),
     }
 }
@@ -263,7 +261,7 @@ fn run(
         return Ok(());
     };
     console.send(Message::Started(transport.system.waiter.waker()));
-    let (parent, fields) = config.document;
+    let (document, identity) = config.site;
     let mut driver = Driver::start(
         transport,
         config.node,
@@ -272,7 +270,8 @@ fn run(
         None,
         console,
     )?;
-    driver.services.inherit(parent, fields);
+    driver.services.inherit(&document, identity);
+    drop(document);
     driver.begin();
     let mut busy_at = driver.now();
     let mut inbox = Some(inbox);

@@ -15,11 +15,12 @@ use super::services::{self, Output, Parts, Services};
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::base::storage::identity::Label;
-use crate::base::storage::threads::DiskThreads;
-use crate::base::storage::{Folder, Storage, slots};
+use crate::base::storage::threads::{DiskThreads, OnDemand};
+use crate::base::storage::{Folder, Storage, plain, slots};
 use crate::features::library::link::LibraryLink;
 use crate::features::outlets::icecast::Mount;
 use crate::features::outlets::relays::Relays;
+use crate::features::site::keeping::SiteDisk;
 use crate::features::station::participant::{Role, Sources};
 use crate::features::station::publisher::Publisher;
 use crate::features::timetable::service::EncoderThreads;
@@ -27,12 +28,15 @@ use crate::network::transport::{Moved, System, Transport};
 use crate::output::local_playback::LocalPlayback;
 use crate::output::speaker::Speaker;
 use crate::reporting::notice::{Line, Notice};
+use lanradio_core::site::{Residence, hash};
 use lanradio_core::station::outlet::Bridged;
 use lanradio_sys::keys::Keys;
 use lanradio_sys::system::files::state_folder;
 use lanradio_sys::system::power::{self, WakeLock};
+use lanradio_sys::wait::Waker;
 use lanradio_sys::watchdog::Watchdog;
 use lanradio_sys::{host, shares, signals};
+use lanradio_wire::site::SiteId;
 use lanradio_wire::time::Instant;
 use servers::Servers;
 
@@ -73,7 +77,8 @@ impl<'a> Driver<'a> {
         }
         let waker = transport.system.waiter.waker();
         let label = services::label(&transport, &config, &role);
-        let start_disk = || DiskThreads::start(move || claim_folder(&label), waker.clone());
+        let group = hash(&SiteId::of(transport.config.group));
+        let start_disk = || DiskThreads::start(move || claim_folder(&label, group), waker.clone());
         let disk = config.site.is_resident.then(start_disk).transpose()?;
         let library = LibraryLink::start(
             &transport,
@@ -82,11 +87,20 @@ impl<'a> Driver<'a> {
         )?;
         let servers = Servers::start(&transport, &config.remotes, library.handle().clone())?;
         let notices = servers.notices(&transport, config.standby);
+        let storage = disk.map(Storage::new);
+        let site_disk = match storage.clone() {
+            Some(storage) => Some(SiteDisk {
+                storage,
+                residence: Residence::Resident,
+            }),
+            None => (!config.site.is_host).then(|| plain_disk(group, waker.clone())),
+        };
         let parts = Parts {
             host: host::name(),
             hardware_addresses: transport.hardware_addresses(),
             speaker: speaker.map(|speaker| Box::new(speaker) as Box<dyn Speaker>),
-            storage: disk.map(Storage::new),
+            storage,
+            site_disk,
             library,
             sound_encoder: Box::new(EncoderThreads::new(config.remotes.levels, waker)),
             servers: servers.state(&transport),
@@ -117,7 +131,8 @@ impl<'a> Driver<'a> {
     /// # Errors
     /// If the address is too long for the message that passes it to the standbys.
     pub(crate) fn begin_relay(&mut self, mount: &Mount) -> Result<(), AppError> {
-        self.relays.begin(mount, &self.services.transport)
+        self.relays
+            .begin(mount, &self.services.transport, self.console)
     }
 
     /// Runs the command to its end.
@@ -385,7 +400,35 @@ impl<'a> Driver<'a> {
     }
 }
 
-/// Finds and locks the folder of the resident with this label. It blocks.
-fn claim_folder(label: &Label) -> Folder {
-    state_folder().map_or_else(Folder::missing, |state| slots::claim(&state, label))
+/// Finds and locks the folder of the resident with this label. A new one adopts the site that this computer has stored for its `group`. It blocks.
+fn claim_folder(label: &Label, group: u64) -> Folder {
+    let Some(state) = state_folder() else {
+        return Folder::missing();
+    };
+    let folder = slots::claim(&state, label);
+    if let Ok(path) = folder.path("") {
+        plain::hand_over(&state, group, &path);
+    }
+    folder
+}
+
+/// Where a node that is not resident stores its site if it has to.
+fn plain_disk(group: u64, waker: Waker) -> SiteDisk {
+    let look = |state: std::path::PathBuf| {
+        shares::glance(&state, move |state| Ok(plain::has_site(state, group))).ok()
+    };
+    let has_site = state_folder().and_then(look).unwrap_or(false);
+    let open = move || {
+        state_folder().map_or_else(Folder::missing, |state| {
+            plain::claim(&state, group, has_site)
+        })
+    };
+    SiteDisk {
+        storage: Storage::new(OnDemand { open, waker }),
+        residence: if has_site {
+            Residence::WithFile
+        } else {
+            Residence::WithoutFile
+        },
+    }
 }

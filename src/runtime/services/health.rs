@@ -35,6 +35,7 @@ impl<P: Platform> Services<P> {
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
         symptoms.extend(self.amplifier.as_ref().and_then(Amplifier::symptom));
         symptoms.extend(overruled_edit(&self.site));
+        symptoms.extend(self.site_service.keeper.symptom(now));
         symptoms.extend(self.transport.other_protocols.symptoms());
         if !has_flaw(Flaw::FaultsStayUnreported) {
             self.problems.handle_symptoms(symptoms, now);

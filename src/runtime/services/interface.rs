@@ -7,6 +7,7 @@ use crate::api::request::{Call, PreparedResponse};
 use crate::base::storage::Storage;
 use crate::features::library::link::LibraryLink;
 use crate::features::library::request::Enqueue;
+use crate::features::site::keeping::SiteDisk;
 use crate::features::timetable::service::{Gathering, SoundEncoder};
 use crate::network::http_client::Job;
 use crate::output::speaker::Speaker;
@@ -22,6 +23,8 @@ pub(crate) struct Parts {
     pub(crate) speaker: Option<Box<dyn Speaker>>,
     /// `None` unless the node is resident.
     pub(crate) storage: Option<Storage>,
+    /// `None` if the node cannot store its site.
+    pub(crate) site_disk: Option<SiteDisk>,
     pub(crate) library: LibraryLink,
     pub(crate) sound_encoder: Box<dyn SoundEncoder>,
     pub(crate) servers: ServerState,

@@ -11,6 +11,7 @@ use crate::features::problems::ProblemService;
 use crate::features::resident::service::ResidentService;
 use crate::features::site::ended_stations::EndedStations;
 use crate::features::site::forwarder::Forwarder;
+use crate::features::site::keeping::Keeper;
 use crate::features::site::service::SiteService;
 use crate::features::site::unused_stations::UnusedStations;
 use crate::features::station::member::{Member, MemberConfig};
@@ -26,11 +27,11 @@ use crate::runtime::config::NodeConfig;
 use crate::server::discovery::advertiser::Advertiser;
 use crate::sources::radio::Reach;
 use lanradio_core::engine;
-use lanradio_core::site::{self, Flags, Site, SpeakerConfig};
+use lanradio_core::site::{self, Document, Flags, Residence, Site, SpeakerConfig};
 use lanradio_core::station::node;
 use lanradio_sys::host;
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Body, Field, Key, SpeakerId};
+use lanradio_wire::site::SpeakerId;
 
 impl<P: Platform> Services<P> {
     /// Creates the services. A resident reads the site's file first. Call [`Services::begin`] before the first turn.
@@ -49,16 +50,21 @@ impl<P: Platform> Services<P> {
         let library = parts.library.handle();
         let label = label(&transport, &config, &role);
         let identity = Identity::derive(label, options.is_resident, parts.hardware_addresses);
-        let mut site = new_site(&mut transport, &config, &role, parts.host, identity.speaker)?;
-        let control = config.remotes.control;
-        let site_service = SiteService::start(
-            &mut site,
-            storage,
-            identity,
-            control,
-            options.is_host,
-            transport.now(),
+        let residence = parts
+            .site_disk
+            .as_ref()
+            .map_or(Residence::Diskless, |disk| disk.residence);
+        let mut site = new_site(
+            &mut transport,
+            &config,
+            &role,
+            (parts.host, identity.speaker),
+            residence,
         )?;
+        let keeper = Keeper::start(parts.site_disk, identity, &mut site, transport.now())?;
+        let control = config.remotes.control;
+        let site_service =
+            SiteService::start(&mut site, keeper, control, options.is_host, transport.now());
         let timetable = timetable::Config {
             is_host: options.is_host,
             has_library: options.has_library(),
@@ -136,12 +142,12 @@ impl<P: Platform> Services<P> {
 
     /// Gives a host the document of the node that has started it. The host needs that at once, because its first request may name a
     /// playlist.
-    pub(crate) fn inherit(&mut self, parent: NodeId, fields: Vec<(Key, Field)>) {
-        let own = self.transport.system.local_addr();
-        // The parent's own fields cannot be rejected.
-        let _ = self
-            .site
-            .handle_message(own, parent, Body::Fields(fields), self.now());
+    pub(crate) fn inherit(
+        &mut self,
+        document: &Document,
+        identity: Option<lanradio_wire::site::Identity>,
+    ) {
+        self.site.inherit(document, identity);
     }
 
     /// Applies the stored settings. A resident room may have been tuned to another station, and must not play a frame of this one.
@@ -206,7 +212,7 @@ impl<P: Platform> Services<P> {
         for _ in 0..2 {
             self.site.handle_exit(now);
             self.flush_services();
-            self.site_service.finish_writes(&mut self.site, now);
+            self.site_service.keeper.finish_writes(&mut self.site, now);
         }
         self.timetable.handle_exit(self.now());
     }
@@ -268,8 +274,8 @@ fn new_site(
     transport: &mut Transport<impl Platform>,
     config: &NodeConfig,
     role: &Role,
-    host: String,
-    id: SpeakerId,
+    (host, id): (String, SpeakerId),
+    residence: Residence,
 ) -> Result<Site, AppError> {
     let options = &config.site;
     let can_move = config.speaker.is_some() && !role.sends();
@@ -281,7 +287,7 @@ fn new_site(
     let config = site::Config {
         process: transport.node,
         version: crate::base::version::VERSION,
-        is_resident: options.is_resident,
+        residence,
         flags: Flags {
             host,
             name: transport.config.name.as_deref().map(host::node_name),
@@ -296,7 +302,11 @@ fn new_site(
         }),
         seed: transport.system.random()?,
     };
-    Ok(Site::new(config, transport.now()))
+    let mut site = Site::new(config, transport.now());
+    if let Some(passphrase) = &transport.target.passphrase {
+        site.set_keys(passphrase.keys());
+    }
+    Ok(site)
 }
 
 /// Creates a member that has yet to find its station. `sends` is true if the command brings audio of its own.

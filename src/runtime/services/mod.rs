@@ -221,11 +221,14 @@ impl<P: Platform> Services<P> {
         self.check_health();
         self.update_activity();
         self.site_service.handle_tick(&mut self.site, now);
+        if let Some(passphrase) = &self.transport.target.passphrase {
+            self.site.set_keys(passphrase.keys());
+        }
         self.site.record_origin(now);
         self.end_unused_stations();
         self.return_silent_rooms();
         self.review_problems();
-        while let Some(warning) = self.storage.as_ref().and_then(Storage::poll_warning) {
+        while let Some(warning) = self.site_service.keeper.poll_warning() {
             self.report(Notice::Warning(warning));
         }
         self.apply_control();

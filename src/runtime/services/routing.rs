@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{Output, Purpose, Services};
 use crate::features::announce::service::{self as announce, AnnounceService};
+use crate::features::backup;
 use crate::features::library::link as library;
 use crate::features::resident::service as resident;
 use crate::features::site::{access, forwarder, service as site_service};
@@ -188,7 +189,9 @@ impl<P: Platform> Services<P> {
         let now = self.now();
         match output {
             site::Output::Write(write) => {
-                self.site_service.handle_write(write, &mut self.site, now)
+                self.site_service
+                    .keeper
+                    .handle_write(write, &mut self.site, now)
             }
             site::Output::Settings(settings) => self.apply_settings(settings),
             site::Output::Replaced(change) => self.site_service.handle_replaced(change),
@@ -197,6 +200,23 @@ impl<P: Platform> Services<P> {
                 self.with_timetable(|timetable, cx| {
                     timetable.handle_confirmation(ticket, confirmation, cx)
                 });
+            }
+            site::Output::Unstored(ticket) => {
+                let error = self.site_service.keeper.refusal(&self.site, now);
+                self.site_service.handle_refusal(ticket, &error);
+                self.timetable.handle_refusal(ticket, &error);
+            }
+            site::Output::GivenUp(document, identity) => {
+                let catalog = self.library.handle().catalog();
+                let sounds = self.timetable.recordings();
+                let backup = backup::stored::of_given_up(
+                    &document,
+                    identity,
+                    self.site.keys(),
+                    catalog,
+                    sounds,
+                );
+                self.site_service.keeper.handle_backup(backup);
             }
             // The transport has sent these.
             site::Output::ToGroup { .. } | site::Output::ToNode(..) => {}
@@ -222,9 +242,6 @@ impl<P: Platform> Services<P> {
                     network,
                     &self.site,
                 )))
-            }
-            site_service::Output::Renamed { old, new } => {
-                self.with_timetable(|timetable, cx| timetable.handle_renamed(old, new, cx))
             }
         }
     }

@@ -5,6 +5,7 @@ mod announcing;
 mod awake;
 mod command_flags;
 mod commands;
+mod concurrent_edits;
 mod copy_problems;
 mod devices;
 mod disk;

@@ -137,6 +137,19 @@ impl Disk for Card {
         Ok(())
     }
 
+    fn keep_backup(&self, name: &str, bytes: &[u8]) -> Result<std::path::PathBuf, StorageError> {
+        let name = format!("backups/{name}");
+        self.replace(
+            &name,
+            Format {
+                kind: "backup",
+                version: 0,
+            },
+            bytes,
+        )?;
+        Ok(name.into())
+    }
+
     fn probe(&self, name: &str) -> Result<(), StorageError> {
         match self.contents().fault {
             Fault::Full => Err(failure(name, ErrorKind::StorageFull)),

@@ -65,7 +65,7 @@ impl Advertiser {
         let now = transport.now();
         let is_waiting = node.followed_term().is_none();
         let heard = site
-            .neighbours()
+            .all_neighbours()
             .filter(|other| is_waiting && other.is_heard_on_group(now));
         transport.search.hosts.waiting_with = heard.map(|other| other.addr.ip()).collect();
         transport.search.handle_tick(now);

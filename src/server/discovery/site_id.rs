@@ -49,8 +49,9 @@ impl Membership {
     /// The site's id. `None` while the node starts, and for a site that has a passphrase but has had no resident.
     pub(crate) fn id(self, site: &Site, now: Instant) -> Option<PublicId> {
         let presence = site.presence();
-        let awaits_identity =
-            presence.identity.is_some() || presence.is_resident || !site.is_settled(now);
+        let awaits_identity = presence.identity.is_some_and(|site| site.residents > 0)
+            || presence.is_resident
+            || !site.is_settled(now);
         if awaits_identity {
             self.stored_ids(site).next()
         } else {
@@ -118,7 +119,7 @@ mod tests {
     fn node(seed: u64, file: Option<&Contents>) -> Site {
         let config = Config {
             process: NodeId(seed),
-            is_resident: file.is_some(),
+            residence: file.map_or(site::Residence::Diskless, |_| site::Residence::Resident),
             flags: Flags::default(),
             speaker: None,
             version: "",

@@ -52,10 +52,15 @@ impl Site {
         u64::try_from(self.time?.shown_us(self.now)).ok()
     }
 
+    /// The id of this node's site, if it has one yet.
+    pub fn id(&self) -> Option<u64> {
+        self.presence.identity.map(|identity| identity.id)
+    }
+
     /// Merges this node's own fields, and broadcasts them.
     pub(super) fn publish(&mut self, fields: &[(Key, Field)]) {
         self.merge(fields.iter().map(|(key, field)| (key, field)));
-        for body in exchange::broadcast(fields) {
+        for body in exchange::broadcast(fields, self.id()) {
             self.send(Destination::All, body);
         }
     }

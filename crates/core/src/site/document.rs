@@ -2,23 +2,38 @@
 //!
 //! Merging keeps the greater version of each field, so it is commutative, associative and idempotent, and edits of different fields all
 //! survive a partition. A deleted field stays as a tombstone, because a node may return with its old copy after any length of time.
+//!
+//! Two kinds of field are made without end, and only the latest are kept: the history of changes, and the tombstones of playlists and radios.
+//! All nodes drop the same ones, so they still converge.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::renames::RENAMES;
 use super::stamps;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 
 /// The most fields, including tombstones. Beyond it, keys are dropped in a fixed order, which keeps the merge associative.
-pub const MAX_FIELDS: usize = 28_000;
+pub const MAX_FIELDS: usize = 44_000;
 /// Local edits add no fields beyond this number. The rest is headroom for concurrent edits elsewhere.
-pub const FULL_AT: usize = 24_000;
+pub const FULL_AT: usize = 40_000;
+/// The most changes in the history.
+const MAX_CHANGES: usize = 50;
+/// The most fields of the history. They hold the replacement of a full timetable.
+const MAX_HISTORY_FIELDS: usize = 8_000;
+/// The most tombstones of playlists and radios. A node that has missed more deletions than this brings the earliest ones back.
+const MAX_FORGETTABLE: usize = 8_192;
+/// The table of the latest changes, whose rows sort by age.
+pub(super) const HISTORY: &str = "history";
+pub(super) const RULES: &str = "rules";
+pub(super) const PLAYLISTS: &str = "playlists";
+pub(super) const RADIOS: &str = "radios";
 /// The tables that describe the building. When the document overflows, they are dropped last.
 pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
 /// The tables of the timetable that belong in a backup. They are dropped last too. This crate does not read their values.
-pub const TIMETABLE_TABLES: [&str; 5] = ["calendars", "days", "rules", "sounds", "timetable"];
+pub const TIMETABLE_TABLES: [&str; 5] = ["calendars", "days", RULES, "sounds", "timetable"];
 
 /// New values for some fields; `None` deletes one.
 pub type Changes = Vec<(Key, Option<Value>)>;
@@ -37,6 +52,9 @@ pub struct Document {
     table_sums: BTreeMap<String, u64>,
     /// The highest untimed counter seen.
     clock: u64,
+    history_fields: usize,
+    /// The tombstones of playlists and radios, oldest first.
+    forgettable: BTreeSet<(Stamp, Key)>,
 }
 
 impl Default for Document {
@@ -46,6 +64,8 @@ impl Default for Document {
             sums: [0; BUCKETS],
             table_sums: BTreeMap::new(),
             clock: 0,
+            history_fields: 0,
+            forgettable: BTreeSet::new(),
         }
     }
 }
@@ -59,18 +79,18 @@ impl Document {
         if stamps::is_untimed(field.stamp.counter) {
             self.clock = self.clock.max(field.stamp.counter);
         }
+        let has_replaced = self.remove(key).is_some();
         let bucket = (hash(key) % BUCKETS as u64) as u8;
         self.toggle(key, field, bucket);
-        if let Some((old, _)) = self.fields.insert(key.clone(), (field.clone(), bucket)) {
-            self.toggle(key, &old, bucket);
+        self.fields.insert(key.clone(), (field.clone(), bucket));
+        self.history_fields += usize::from(key.table == HISTORY);
+        if field.value.is_none() && is_forgetful(key) {
+            self.forgettable.insert((field.stamp, key.clone()));
         }
-        if self.fields.len() > MAX_FIELDS
-            && let Some(last) = self.least_needed().cloned()
-        {
-            self.remove(&last);
-            return last != *key;
+        while let Some(dropped) = self.excess(&key.table).cloned() {
+            self.remove(&dropped);
         }
-        true
+        has_replaced || self.fields.contains_key(key)
     }
 
     /// The fields that make `changes` win over all that this copy knows; `None` if they do not fit, or a counter is exhausted.
@@ -83,7 +103,20 @@ impl Document {
         author: NodeId,
         time_us: Option<u64>,
     ) -> Option<Vec<(Key, Field)>> {
-        let known = |key: &Key| self.field(key).map_or(0, |field| field.stamp.counter);
+        // A new tombstone must not be the first to be forgotten, and a new value must beat those that have been.
+        let tombstones = self.forgettable.iter().map(|(stamp, _)| stamp.counter);
+        let floor = tombstones
+            .rev()
+            .find(|counter| !stamps::is_forged(*counter))
+            .unwrap_or(0);
+        let known = |key: &Key| {
+            let own = self.field(key).map_or(0, |field| field.stamp.counter);
+            if is_forgetful(key) {
+                own.max(floor)
+            } else {
+                own
+            }
+        };
         let row = |key: &Key| (key.table.clone(), key.row.clone());
         let mut highest = BTreeMap::new();
         for (key, _) in &changes {
@@ -125,6 +158,10 @@ impl Document {
     pub(super) fn remove(&mut self, key: &Key) -> Option<Field> {
         let (field, bucket) = self.fields.remove(key)?;
         self.toggle(key, &field, bucket);
+        self.history_fields -= usize::from(key.table == HISTORY);
+        if field.value.is_none() {
+            self.forgettable.remove(&(field.stamp, key.clone()));
+        }
         Some(field)
     }
 
@@ -140,7 +177,12 @@ impl Document {
 
     /// The value of a field.
     pub fn get(&self, table: &str, row: &str, column: &str) -> Option<&Value> {
-        self.field(&Key::new(table, row, column))?.value.as_ref()
+        self.value(&Key::new(table, row, column))
+    }
+
+    /// The value of the field with this key.
+    pub fn value(&self, key: &Key) -> Option<&Value> {
+        self.field(key)?.value.as_ref()
     }
 
     /// All fields, including tombstones.
@@ -151,11 +193,19 @@ impl Document {
     /// The values of one row.
     pub fn row<'a>(
         &'a self,
-        table: &'a str,
-        row: &'a str,
-    ) -> impl Iterator<Item = (&'a Key, &'a Value)> {
-        self.values_from(Key::new(table, row, ""))
-            .take_while(move |(key, _)| key.table == table && key.row == row)
+        table: &str,
+        row: &str,
+    ) -> impl Iterator<Item = (&'a Key, &'a Value)> + use<'a> {
+        let end = Key::new(table, &format!("{row}\0"), "");
+        let fields = self.fields.range(Key::new(table, row, "")..end);
+        fields.filter_map(|(key, (field, _))| Some((key, field.value.as_ref()?)))
+    }
+
+    /// The changes that delete all values of a row.
+    pub fn clearing(&self, table: &str, row: &str) -> Changes {
+        self.row(table, row)
+            .map(|(key, _)| (key.clone(), None))
+            .collect()
     }
 
     /// The keys of a table, including those of tombstones.
@@ -220,11 +270,30 @@ impl Document {
         fields
     }
 
+    /// The key to drop after a field of `table` was added, if that has exceeded a limit.
+    fn excess(&self, table: &str) -> Option<&Key> {
+        if self.forgettable.len() > MAX_FORGETTABLE {
+            return self.forgettable.first().map(|(_, key)| key);
+        }
+        if table == HISTORY {
+            let first_from = |row: &str| {
+                let (key, _) = self.fields.range(Key::new(HISTORY, row, "")..).next()?;
+                Some(key).filter(|key| key.table == HISTORY)
+            };
+            let mut rows =
+                std::iter::successors(first_from(""), |key| first_from(&format!("{}\0", key.row)));
+            if self.history_fields > MAX_HISTORY_FIELDS || rows.nth(MAX_CHANGES).is_some() {
+                return first_from("");
+            }
+        }
+        (self.fields.len() > MAX_FIELDS).then(|| self.least_needed())?
+    }
+
     /// The last key outside the [`ESSENTIAL`] tables and the [`TIMETABLE_TABLES`], or else the last of all.
     fn least_needed(&self) -> Option<&Key> {
         let (last, _) = self.fields.last_key_value()?;
         let mut key = last;
-        while is_kept(&key.table) {
+        while is_kept(&key.table) || key.table == RENAMES {
             let mut before = self.fields.range(..Key::new(&key.table, "", ""));
             let Some((previous, _)) = before.next_back() else {
                 return Some(last);
@@ -254,6 +323,11 @@ impl Document {
 /// Whether a table is one of those that a backup copies field by field, and that an overflow drops last.
 pub(super) fn is_kept(table: &str) -> bool {
     ESSENTIAL.contains(&table) || TIMETABLE_TABLES.contains(&table)
+}
+
+/// Whether a tombstone with this key is dropped once there are many newer ones.
+fn is_forgetful(key: &Key) -> bool {
+    key.table == PLAYLISTS || key.table == RADIOS
 }
 
 /// A hash that is the same on every node.

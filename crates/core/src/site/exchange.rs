@@ -88,13 +88,13 @@ impl Exchange {
             .is_some_and(|began| now.since(*began) < ROUND_LASTS)
     }
 
-    /// The response to a summary; `None` if the rate limit is exceeded.
+    /// The response to a summary, for a node of the site with this id; `None` if the rate limit is exceeded.
     pub(super) fn handle_summary(
         &mut self,
         from: SocketAddr,
         sums: &[u64],
         wants_reply: bool,
-        document: &Document,
+        (document, site): (&Document, Option<u64>),
         random: &mut Random,
         now: Instant,
     ) -> Option<Vec<Body>> {
@@ -117,7 +117,10 @@ impl Exchange {
             }
             self.cursors.insert(from, (*bucket, (*key).clone()));
         }
-        let mut bodies: Vec<Body> = sent.into_iter().map(Body::Fields).collect();
+        let mut bodies: Vec<Body> = sent
+            .into_iter()
+            .map(|fields| Body::Fields { fields, site })
+            .collect();
         if wants_reply && sums != document.sums() {
             self.begin(from, now);
             bodies.push(summary(document, false));
@@ -156,9 +159,11 @@ impl Exchange {
 }
 
 /// The datagrams that broadcast an edit. The rest of a very large one is left to anti-entropy.
-pub(super) fn broadcast(fields: &[(Key, Field)]) -> impl Iterator<Item = Body> {
+pub(super) fn broadcast(fields: &[(Key, Field)], site: Option<u64>) -> impl Iterator<Item = Body> {
     let fields = fields.iter().map(|(key, field)| (key, field));
-    datagrams(fields).take(ROUND_DATAGRAMS).map(Body::Fields)
+    datagrams(fields)
+        .take(ROUND_DATAGRAMS)
+        .map(move |fields| Body::Fields { fields, site })
 }
 
 fn summary(document: &Document, wants_reply: bool) -> Body {

@@ -155,6 +155,7 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::StateInMemory
         | Cause::FolderHangs
         | Cause::EditOverruled
+        | Cause::SiteGivenUp
         | Cause::ListenerLost
         | Cause::ListenerSilent
         | Cause::BellRangEarly

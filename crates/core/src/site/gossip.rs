@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::{Destination, Output, Replacement, Site, membership};
+use super::{Destination, Document, Output, Replacement, Site};
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Beacon, Body, Field, Key, Route, SpeakerId};
+use lanradio_wire::site::{Beacon, Body, Field, Identity, Key, Route, SpeakerId};
 use lanradio_wire::time::Instant;
 
 /// All nodes hear a group beacon at once, so each waits a random time before it compares documents with the sender. The longest wait is
@@ -38,12 +38,14 @@ impl Site {
                 self.neighbours.remove(process, self.now);
                 self.revision += 1;
             }
+            Body::Summary { .. } if self.is_foreign(process) => {}
             Body::Summary { sums, wants_reply } => {
+                let site = self.id();
                 let response = self.exchange.handle_summary(
                     from,
                     &sums,
                     wants_reply,
-                    &self.document,
+                    (&self.document, site),
                     &mut self.random,
                     self.now,
                 );
@@ -51,10 +53,16 @@ impl Site {
                 self.outputs
                     .extend(response.map(|body| Output::ToNode(from, body)));
             }
-            Body::Fields(fields) => self.handle_fields(from, process, fields),
+            Body::Fields { fields, site } => self.handle_fields(from, process, &fields, site),
             Body::Resume(_) | Body::Clip(_) | Body::Time(_) => {}
         }
         Ok(())
+    }
+
+    /// Starts with the site of another node of this process.
+    pub fn inherit(&mut self, document: &Document, identity: Option<Identity>) {
+        self.presence.identity = identity;
+        self.merge(document.fields());
     }
 
     /// Handles a query from a command with another passphrase, or with none. A beacon to the group lets it detect the mismatch.
@@ -88,7 +96,8 @@ impl Site {
             self.outputs.push_back(Output::ToGroup { body, searches });
             self.send_direct_beacons();
         }
-        for addr in self.pending.poll_asks(&self.neighbours, self.now) {
+        let others = self.neighbours.of_site(self.presence.identity);
+        for addr in self.pending.poll_asks(others, self.now) {
             let beacon = self.beacon(Route::Direct, true);
             self.send(Destination::Node(addr), Body::Beacon(beacon));
         }
@@ -120,7 +129,7 @@ impl Site {
             self.exchange.cancel(from);
             self.neighbours.handle_agreement(process);
             self.conflicts.handle_agreement(process, self.now);
-        } else if !is_newcomer {
+        } else if !is_newcomer && !self.is_foreign(process) {
             let others = if is_to_group {
                 self.neighbours.iter().count() as u64 - 1
             } else {
@@ -131,21 +140,27 @@ impl Site {
         }
     }
 
-    fn handle_fields(&mut self, from: SocketAddr, process: NodeId, mut fields: Vec<(Key, Field)>) {
+    fn handle_fields(
+        &mut self,
+        from: SocketAddr,
+        process: NodeId,
+        fields: &[(Key, Field)],
+        site: Option<u64>,
+    ) {
         // The sender's beacon may have arrived just before its fields, and may change this node's site.
         self.review_identity();
-        let own = self.presence.identity;
-        let sender = self.neighbours.get(process);
-        if !sender.is_some_and(|sender| membership::accepts(own, &sender.presence)) {
-            fields.retain(|(key, _)| !membership::is_private(key));
+        // A sender without an id has no stored site, and may belong to any.
+        if site.is_some() && site != self.id() {
+            return;
         }
+        let sender = self.neighbours.get(process);
         // A beacon that overtakes an edit opens a round too. That is no merge, because its sender knew all of this node's fields.
         let knew_all =
             sender.is_some_and(|sender| sender.agreed_digest == Some(self.document.digest()));
         if self.exchange.is_in_round(from, self.now) {
             let is_settled = self.is_settled(self.now);
             let interval = self.neighbours.interval();
-            for (key, field) in &fields {
+            for (key, field) in fields {
                 let known = self.document.field(key);
                 // Fields that a new node receives for the first time replace nothing, so they are not reported.
                 let replacement =
@@ -162,6 +177,11 @@ impl Site {
         if self.merge(fields.iter().map(|(key, field)| (key, field))) {
             self.pass_on(from, process);
         }
+    }
+
+    fn is_foreign(&self, process: NodeId) -> bool {
+        let node = self.neighbours.get(process);
+        node.is_some_and(|node| !node.is_of_site(self.presence.identity))
     }
 
     /// Takes another id if a speaker with a better claim has this one, as with two identical commands on one computer, or a cloned card.
@@ -217,15 +237,14 @@ impl Site {
     }
 
     fn beacon(&self, route: Route, wants_reply: bool) -> Beacon {
-        let own = self.own();
         Beacon {
             route,
             wants_reply,
             interval_s: u16::try_from(self.neighbours.interval().as_millis().div_ceil(1_000))
                 .unwrap_or(u16::MAX),
             age_ms: self.age_ms(),
-            digest: own.digest,
-            storage: own.storage,
+            digest: self.document.digest(),
+            storage: self.storage(),
             presence: self.presence.clone(),
         }
     }

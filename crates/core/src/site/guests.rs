@@ -41,7 +41,7 @@ impl Guests {
 
 impl GuestMode {
     /// The changes that choose this mode.
-    pub(super) fn changes(self) -> Changes {
+    pub fn changes(self) -> Changes {
         let set = |column, flag| (Key::new(SETTINGS, SITE, column), Some(Value::Flag(flag)));
         match self {
             GuestMode::Off => vec![set(GUESTS, false)],

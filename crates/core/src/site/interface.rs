@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use super::document::Document;
 use super::journal::Write;
 use super::merges::Replacement;
 use super::pending::Confirmation;
@@ -9,15 +10,15 @@ use super::schema::{Flags, Settings};
 use super::speaker::SpeakerConfig;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::time::ClockOffer;
-use lanradio_wire::site::{Body, Fault, Playback};
+use lanradio_wire::site::{Body, Fault, Identity, Playback};
 
 /// The initial configuration of a node's part of the site.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// The id of this process, drawn at random.
     pub process: NodeId,
-    /// The node stores the document on its disk.
-    pub is_resident: bool,
+    /// Whether the node stores the document on its disk.
+    pub residence: Residence,
     /// The node's own flags.
     pub flags: Flags,
     /// `None` if the node plays no sound.
@@ -26,6 +27,19 @@ pub struct Config {
     pub version: &'static str,
     /// The seed for random delays and ids.
     pub seed: u64,
+}
+
+/// A node's use of its disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Residence {
+    /// It is resident, and begins by reading its file.
+    Resident,
+    /// It is not resident, but has stored a site for want of one. It begins by reading that file.
+    WithFile,
+    /// It is not resident and has no file, but could make one.
+    WithoutFile,
+    /// It cannot store anything.
+    Diskless,
 }
 
 /// What the node is doing in its station.
@@ -59,7 +73,7 @@ pub enum Destination {
 }
 
 /// What the owner of a [`Site`](super::Site) has to do.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub enum Output {
     /// Send this by multicast and broadcast. If it `searches`, also send it to the computers that are known only by their address.
     ToGroup {
@@ -76,6 +90,10 @@ pub enum Output {
     Settings(Settings),
     /// The edit with this ticket is confirmed, or has timed out.
     Done(u64, Confirmation),
+    /// No disk has taken the edit with this ticket, so it has been taken back.
+    Unstored(u64),
+    /// The node has given up this site for another. Write a backup of it, before the next [`Output::Write`] replaces the file.
+    GivenUp(Box<Document>, Identity),
     /// A merge has overruled an edit or changed a site-wide setting. Report it to the user.
     Replaced(Replacement),
 }

@@ -1,7 +1,7 @@
-//! The document on a resident node's disk: a journal of fields.
+//! The document on a node's disk: a journal of fields.
 //!
 //! An edit appends one record, so it costs one block however large the document is. Reading merges all intact records, and their order does
-//! not matter. The site's identity comes after the fields of a record, where release 0.1.2 ignores it.
+//! not matter. A record may end with the site's identity.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,22 +10,17 @@ use serde::Deserialize;
 
 use super::document::Document;
 use super::framing::{frame, records};
-use crate::token_bucket::TokenBucket;
+use super::{saved, schema};
 use lanradio_wire::appended;
 use lanradio_wire::site::{Field, Identity, Key, Storage};
 use lanradio_wire::time::Instant;
 
 /// The largest file that is read: twice a full document of the longest fields.
-pub const MAX_JOURNAL_BYTES: u64 = 48 << 20;
+pub const MAX_JOURNAL_BYTES: u64 = 64 << 20;
 /// Fields in each record of a rewritten file.
 const RECORD_FIELDS: usize = 16;
 /// The file is rewritten once its appended records are longer than this, and longer than the rest.
 const REWRITE_AFTER_BYTES: usize = 64 << 10;
-const BLOCK_BYTES: usize = 4_096;
-/// The sustained write rate, which spares an SD card: one block in this time is 4 MB a day.
-const PER_BLOCK: Duration = Duration::from_secs(90);
-/// Blocks that may be written ahead of that rate.
-const BURST_BLOCKS: u32 = 1_000;
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// A write that the journal needs. Report its end with `Site::handle_written`.
@@ -35,6 +30,8 @@ pub enum Write {
     Append(Vec<u8>),
     /// Replace the file atomically.
     Replace(Vec<u8>),
+    /// Delete the file.
+    Remove,
 }
 
 /// The parsed contents of a journal file.
@@ -59,6 +56,15 @@ struct Record {
 }
 
 impl Contents {
+    /// Reads a file of version 3. The journal begins by replacing it.
+    pub fn parse_version_3(bytes: &[u8]) -> Contents {
+        let mut contents = Contents::parse(bytes);
+        saved::migrate(&mut contents.document);
+        schema::keep_loud_rooms(&mut contents.document);
+        contents.is_intact = false;
+        contents
+    }
+
     /// Reads a file.
     pub fn parse(bytes: &[u8]) -> Contents {
         let mut contents = Contents {
@@ -91,15 +97,13 @@ impl Contents {
 pub(super) struct Journal {
     state: State,
     unwritten: BTreeSet<Key>,
+    /// The keys of the running write.
+    writing: BTreeSet<Key>,
     identity: Option<Identity>,
     /// The identity in the file, or in the running write.
     written_identity: Option<Identity>,
     /// The length of the file; `None` if it has to be rewritten.
     bytes: Option<usize>,
-    /// Limits the rate of writes, with one token for each block.
-    wear: TokenBucket,
-    /// The blocks of the running write, which are refunded if it fails.
-    last_blocks: u32,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -107,9 +111,10 @@ enum State {
     Reading,
     Idle,
     Writing,
-    /// Nothing is written before this time, because a write has failed or the rate limit is reached. `None` while a hung or retried
-    /// operation is still running.
+    /// Nothing is written before this time, because a write has failed. `None` while a hung or retried operation is still running.
     Stalled(Option<Instant>),
+    /// The file is being deleted, which ends the journal.
+    Removing,
 }
 
 impl Default for Journal {
@@ -120,13 +125,20 @@ impl Default for Journal {
             identity: None,
             written_identity: None,
             bytes: None,
-            wear: TokenBucket::new(PER_BLOCK, BURST_BLOCKS),
-            last_blocks: 0,
+            writing: BTreeSet::new(),
         }
     }
 }
 
 impl Journal {
+    /// A journal that begins a new file.
+    pub(super) fn for_new_file(document: &Document, identity: Identity) -> Journal {
+        let mut journal = Journal::default();
+        journal.handle_read(&Contents::default(), document);
+        journal.set_identity(identity);
+        journal
+    }
+
     /// Handles the contents of the file. `document` already includes its fields.
     pub(super) fn handle_read(&mut self, stored: &Contents, document: &Document) {
         self.state = State::Idle;
@@ -144,7 +156,7 @@ impl Journal {
     }
 
     pub(super) fn set_identity(&mut self, identity: Identity) {
-        // The settings of the former site must leave the file together with its id.
+        // The fields of the former site must leave the file together with its id.
         if self.identity.is_none_or(|old| old.id != identity.id) {
             self.bytes = None;
         }
@@ -159,10 +171,17 @@ impl Journal {
         }
     }
 
+    /// Handles a field that has gone back to an earlier version, which only a new file can show.
+    pub(super) fn handle_erasure(&mut self, key: &Key) {
+        self.bytes = None;
+        self.handle_change(key);
+    }
+
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
+        let mut keys = std::mem::take(&mut self.writing);
         self.state = State::Idle;
         if !has_succeeded {
-            self.wear.refund(self.last_blocks);
+            self.unwritten.append(&mut keys);
             self.state = State::Stalled(Some(now + RETRY_AFTER));
             self.bytes = None;
         }
@@ -173,7 +192,22 @@ impl Journal {
         self.state = State::Stalled(None);
     }
 
-    /// The next write, if one is due. A write that follows a failure or a flood of edits is not urgent, so it has no timer of its own.
+    /// Repeats a failed write at once, because an edit waits for it.
+    pub(super) fn retry(&mut self) {
+        if matches!(self.state, State::Stalled(Some(_))) {
+            self.state = State::Idle;
+        }
+    }
+
+    /// The write that deletes the file, unless another is running.
+    pub(super) fn poll_removal(&mut self) -> Option<Write> {
+        self.is_at_rest().then(|| {
+            self.state = State::Removing;
+            Write::Remove
+        })
+    }
+
+    /// The next write, if one is due. A write that follows a failure is not urgent, so it has no timer of its own.
     pub(super) fn poll_write(&mut self, document: &Document, now: Instant) -> Option<Write> {
         let is_due = match self.state {
             State::Idle => !self.is_written(),
@@ -183,14 +217,7 @@ impl Journal {
         if !is_due {
             return None;
         }
-        if !self.wear.is_ready(now) {
-            self.state = State::Stalled(Some(self.wear.ready_at()));
-            return None;
-        }
         let write = self.next_write(document);
-        let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
-        self.last_blocks = u32::try_from(bytes.len().div_ceil(BLOCK_BYTES)).unwrap_or(u32::MAX);
-        self.wear.spend(self.last_blocks, now);
         self.state = match self.state {
             State::Idle => State::Writing,
             _ => State::Stalled(None),
@@ -201,6 +228,21 @@ impl Journal {
     /// Whether the file is still being read, and the read has not hung.
     pub(super) fn is_reading(&self) -> bool {
         self.state == State::Reading
+    }
+
+    pub(super) fn is_removing(&self) -> bool {
+        self.state == State::Removing
+    }
+
+    /// Whether no operation is running.
+    pub(super) fn is_at_rest(&self) -> bool {
+        matches!(self.state, State::Idle | State::Stalled(Some(_)))
+    }
+
+    /// Whether the file has the latest version of this field.
+    pub(super) fn has(&self, key: &Key) -> bool {
+        let is_listed = self.unwritten.contains(key) || self.writing.contains(key);
+        !is_listed && self.unwritten.len() < super::document::MAX_FIELDS && !self.is_removing()
     }
 
     pub(super) fn storage(&self) -> Storage {
@@ -216,14 +258,17 @@ impl Journal {
     }
 
     fn next_write(&mut self, document: &Document) -> Write {
-        let keys = std::mem::take(&mut self.unwritten);
-        let changed = keys
+        self.writing = std::mem::take(&mut self.unwritten);
+        let changed = self
+            .writing
             .iter()
-            .filter_map(|key| Some((key, document.field(key)?)));
+            .map(|key| Some((key, document.field(key)?)));
+        let changed: Option<Vec<_>> = changed.collect();
         let is_new = self.identity != self.written_identity;
         self.written_identity = self.identity;
-        let appended = record(&Vec::from_iter(changed), self.identity.filter(|_| is_new));
-        let Some(before) = self.bytes else {
+        // A field that the document has dropped can only be taken out of the file by rewriting that.
+        let appended = changed.map(|changed| record(&changed, self.identity.filter(|_| is_new)));
+        let Some((before, appended)) = self.bytes.zip(appended) else {
             return self.rewrite(snapshot(document, self.identity));
         };
         let after = before + appended.len();
@@ -273,7 +318,6 @@ mod tests {
         document: Document,
         journal: Journal,
         file: Vec<u8>,
-        blocks: usize,
     }
 
     impl Bench {
@@ -297,8 +341,9 @@ mod tests {
             let Some(write) = self.journal.poll_write(&self.document, now) else {
                 return;
             };
-            let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
-            self.blocks += bytes.len().div_ceil(BLOCK_BYTES);
+            let (Write::Append(bytes) | Write::Replace(bytes)) = &write else {
+                panic!("{write:?}")
+            };
             if matches!(write, Write::Replace(_)) {
                 self.file.clear();
             }
@@ -326,7 +371,7 @@ mod tests {
     #[test]
     fn file_with_an_identity_is_intact_for_0_1_2() {
         let mut bench = Bench::new();
-        let identity = crate::site::membership::found(9);
+        let identity = crate::site::membership::found(9, 1);
         bench.journal.set_identity(identity);
         bench.set(7, 50, Instant::default());
         assert_eq!(Contents::parse(&bench.file).identity, Some(identity));
@@ -365,14 +410,17 @@ mod tests {
     }
 
     #[test]
-    fn endless_edits_cause_bounded_disk_writes_and_file_size() {
+    fn endless_edits_are_all_written_to_a_file_of_bounded_size() {
         let mut bench = Bench::new();
-        let day = (0..24 * 3_600).step_by(5);
+        let day = (0..24 * 3_600).step_by(20);
         for second in day {
             let now = Instant::default() + Duration::from_secs(second);
             bench.set(second as usize % 7, second as i64, now);
         }
-        assert!(bench.blocks * BLOCK_BYTES < 8_100_000, "{}", bench.blocks);
+        assert_eq!(
+            Contents::parse(&bench.file).document.digest(),
+            bench.document.digest()
+        );
         assert!(
             bench.file.len() <= REWRITE_AFTER_BYTES,
             "{}",
@@ -396,29 +444,18 @@ mod tests {
     }
 
     #[test]
-    fn days_of_failed_writes_do_not_delay_the_first_that_works() {
+    fn field_is_not_stored_until_a_write_of_it_has_succeeded() {
         let mut bench = Bench::new();
-        let mut now = Instant::default();
+        let (key, now) = (Key::new("t", "0", "c"), Instant::default());
         bench.set(0, 1, now);
-        for _ in 0..10 * BURST_BLOCKS {
-            bench.journal.handle_written(false, now);
-            now += RETRY_AFTER;
+        bench.journal.handle_change(&key);
+        for has_succeeded in [false, true] {
+            bench.journal.retry();
             assert!(bench.journal.poll_write(&bench.document, now).is_some());
+            assert!(!bench.journal.has(&key));
+            bench.journal.handle_written(has_succeeded, now);
+            assert_eq!(bench.journal.has(&key), has_succeeded);
         }
-    }
-
-    #[test]
-    fn edits_do_not_wait_for_throttled_writes() {
-        let mut bench = Bench::new();
-        let now = Instant::default();
-        for value in 0..2 * BURST_BLOCKS {
-            bench.set(0, value.into(), now);
-        }
-        assert_eq!(bench.journal.storage(), Storage::None);
-        bench.set(1, 1, now + PER_BLOCK);
-        assert_eq!(bench.journal.storage(), Storage::Stored);
-        let stored = Contents::parse(&bench.file).document;
-        assert_eq!(stored.digest(), bench.document.digest());
     }
 
     #[test]

@@ -1,8 +1,8 @@
-//! The site that a node belongs to, and what happens to its settings when it meets another.
+//! The site that a node belongs to, and which of two sites gives way when they meet.
 //!
-//! A node that was set up on a desk, or in another building, has settings that were never meant for this building. Stamps cannot detect
-//! that, so each site has an id. Nodes with different ids exchange everything but the site-wide settings. The nodes of the lower-ranking
-//! site give up their settings, and take the other id.
+//! A node that was set up on a desk, or in another building, has rules and settings that were never meant for this building. Stamps cannot
+//! detect that, so each site has an id, and no field passes between different ids. A site with rules, playlists or radios never gives
+//! way. Where it is in doubt which site is the building, the two stay apart until somebody decides.
 //!
 //! A site's rank only rises, and travels with its id. So two sites never both give way, whichever of their nodes are running.
 //!
@@ -13,7 +13,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::document::Document;
+use super::document::{Document, RULES};
+use super::saved;
 use super::schema::{self, Row};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Field, Identity, Key, Presence, Stamp};
@@ -24,12 +25,19 @@ const MINUTE_US: u64 = 60_000_000;
 /// The computers of one building boot within this time of each other.
 pub(super) const BOOTED_WITHIN: Duration = Duration::from_secs(120);
 
+/// The running nodes of two sites have heard each other within this time.
+pub(super) const MERGES_WITHIN: Duration = Duration::from_secs(5);
+
 /// A site that has running nodes on this network.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RunningSite {
     pub(super) identity: Identity,
     /// How many of its residents are running.
-    running: u16,
+    pub(super) running: u16,
+    /// It has rules, playlists or radios.
+    pub(super) has_saved: bool,
+    /// How many of its running nodes have a speaker.
+    pub(super) speakers: usize,
 }
 
 impl RunningSite {
@@ -43,7 +51,11 @@ impl RunningSite {
             let site = sites.entry(identity.id).or_insert(RunningSite {
                 identity,
                 running: 0,
+                has_saved: false,
+                speakers: 0,
             });
+            site.has_saved |= node.has_saved;
+            site.speakers += usize::from(node.speaker.is_some());
             site.running = site.running.saturating_add(node.is_resident.into());
             let known = &mut site.identity;
             known.residents = known.residents.max(identity.residents).max(site.running);
@@ -53,18 +65,98 @@ impl RunningSite {
         sites
     }
 
-    /// Whether `own` has to give way to this site, which it has been hearing for `heard_for`.
-    pub(super) fn overrules(&self, own: &RunningSite, heard_for: Duration) -> bool {
+    /// Whether this site's residents have to join `other`, which they have been hearing for `heard_for`.
+    pub(super) fn yields_to(
+        &self,
+        other: &RunningSite,
+        heard_for: Duration,
+        time_us: Option<u64>,
+    ) -> bool {
+        if self.has_saved || other.running == 0 {
+            return self.adopts(other, time_us);
+        }
+        // The rest of the other site may be about to be heard.
+        if other.may_be_stray() && !self.is_blank() && heard_for < MERGES_WITHIN {
+            return false;
+        }
+        // Computers that have just booted may not have the time yet, on which the age of a site depends.
+        let needs_time = self.identity.since_min != u32::MAX
+            && (other.has_saved
+                || self.is_established(other, Some(0)) != self.is_established(other, None));
+        if time_us.is_none() && needs_time && heard_for < BOOTED_WITHIN {
+            return false;
+        }
+        let is_old = is_old(self.identity, time_us);
+        let has_settings = self.identity.has_settings;
+        let is_in_use = has_settings || is_old || !self.is_lone_box();
+        let may_be_host = other.may_be_stray() && is_in_use || has_settings && is_old;
+        let is_from_desk = !has_settings || self.identity.since_min > other.identity.since_min;
+        if other.has_saved {
+            !may_be_host && (is_from_desk || other.overrules(self, heard_for))
+        } else {
+            let is_kept = !has_settings || self.is_established(other, time_us);
+            let would_lose = may_be_host && !is_kept && other.identity.has_settings;
+            !would_lose && other.overrules(self, heard_for)
+        }
+    }
+
+    /// Whether this site is a new box, which becomes the first resident of `other`.
+    pub(super) fn adopts(&self, other: &RunningSite, time_us: Option<u64>) -> bool {
+        let is_new_box =
+            self.is_blank() && self.identity.residents == 1 && !is_old(self.identity, time_us);
+        is_new_box && other.identity.residents == 0 && !other.is_blank()
+    }
+
+    /// Whether the nodes of this site, which has no running resident, have to follow `other`.
+    pub(super) fn follows(&self, other: &RunningSite) -> bool {
+        let never_had_resident = self.identity.residents == 0;
+        if other.running > 0 {
+            // Several rooms with rules of their own are a building, not a visitor.
+            return !(never_had_resident && self.has_saved && self.speakers > 1);
+        }
+        let order = |site: &RunningSite| (!site.is_blank(), site.identity.id);
+        never_had_resident
+            && other.identity.residents == 0
+            && self.is_blank()
+            && order(other) > order(self)
+    }
+
+    /// Whether it has neither settings nor anything saved.
+    pub(super) fn is_blank(&self) -> bool {
+        !self.has_saved && !self.identity.has_settings
+    }
+
+    /// Whether this site, which yields to `other`, is the building itself, so that its choices and its address must last. An example is a
+    /// café with one node, which is joined by two new nodes that were set up together.
+    pub(super) fn is_established(&self, other: &RunningSite, time_us: Option<u64>) -> bool {
+        let older_by_min = other
+            .identity
+            .since_min
+            .checked_sub(self.identity.since_min);
+        let is_older = |by_min| by_min > ESTABLISHED_MIN || is_new(other.identity, time_us);
+        other.running == 0
+            || other.may_be_stray() && other.is_blank()
+            || !other.has_saved && older_by_min.is_some_and(is_older)
+    }
+
+    /// Whether it is a single box of a larger site.
+    pub(super) fn may_be_stray(&self) -> bool {
+        self.is_lone_box() && self.identity.residents > 1
+    }
+
+    /// Whether this site ranks before `own`, which has been hearing it for `heard_for`.
+    fn overrules(&self, own: &RunningSite, heard_for: Duration) -> bool {
         if heard_for >= BOOTED_WITHIN {
             return self.precedence() > own.precedence();
         }
-        let may_be_stray = self.is_lone_box() && own.identity.residents > 1;
+        let is_at_stake = !(self.is_blank() && own.is_blank());
+        let may_be_stray = is_at_stake && self.is_lone_box() && own.identity.residents > 1;
         !may_be_stray && rank(&self.identity) > rank(&own.identity)
     }
 
     /// Orders sites whose computers have all had time to boot. Several running boxes beat a single one of any rank.
     pub(super) fn precedence(&self) -> impl Ord + use<> {
-        (!self.is_lone_box(), rank(&self.identity))
+        (self.running > 0, !self.is_lone_box(), rank(&self.identity))
     }
 
     fn is_lone_box(&self) -> bool {
@@ -72,9 +164,9 @@ impl RunningSite {
     }
 }
 
-/// Whether only the site's own nodes may change this field. That includes the queues, which are unrelated to another site's.
-pub(super) fn is_private(key: &Key) -> bool {
-    is_site_wide(key) || key.table == schema::QUEUES
+/// Whether a document has rules, playlists or radios.
+pub(super) fn has_saved(document: &Document) -> bool {
+    document.column(RULES, "rule").next().is_some() || saved::has_any(document)
 }
 
 /// Whether a field is a setting of the whole site.
@@ -82,18 +174,11 @@ pub(super) fn is_site_wide(key: &Key) -> bool {
     key.row == schema::SITE && [schema::SETTINGS, schema::TIMETABLE].contains(&key.table.as_str())
 }
 
-/// Whether a node accepts the private fields of another one. A node without an id may belong to any site.
-pub(super) fn accepts(own: Option<Identity>, sender: &Presence) -> bool {
-    sender
-        .identity
-        .is_none_or(|other| own.is_some_and(|own| own.id == other.id))
-}
-
 /// The identity of a new site.
-pub(super) fn found(id: u64) -> Identity {
+pub(super) fn found(id: u64, residents: u16) -> Identity {
     Identity {
         id,
-        residents: 1,
+        residents,
         has_settings: false,
         since_min: u32::MAX,
     }
@@ -106,15 +191,19 @@ pub(super) fn inherit(stored: &Document) -> Option<Identity> {
     (residents > 0).then(|| Identity {
         residents: u16::try_from(residents).unwrap_or(u16::MAX),
         since_min: 0,
-        ..found(0)
+        ..found(0, 0)
     })
 }
 
 /// `own`, with what this node's document and clock add to it.
 pub(super) fn updated(mut own: Identity, document: &Document, time_us: Option<u64>) -> Identity {
-    own.has_settings = own.has_settings
-        || private_fields(document)
-            .any(|(key, field)| is_site_wide(key) && field.stamp.counter > 0);
+    let keys = [schema::SETTINGS, schema::TIMETABLE]
+        .into_iter()
+        .flat_map(|table| document.keys(table));
+    let mut settings = keys
+        .filter(|key| is_site_wide(key))
+        .filter_map(|key| document.field(key));
+    own.has_settings = own.has_settings || settings.any(|field| field.stamp.counter > 0);
     if let Some(now_min) = time_us.and_then(|us| u32::try_from(us / MINUTE_US).ok()) {
         own.since_min = own.since_min.min(now_min);
     }
@@ -131,43 +220,26 @@ fn rank(site: &Identity) -> impl Ord + use<> {
     )
 }
 
-/// The private fields of a document.
-pub(super) fn private_fields(document: &Document) -> impl Iterator<Item = (&Key, &Field)> {
-    let tables = [schema::SETTINGS, schema::TIMETABLE, schema::QUEUES];
-    let keys = tables.into_iter().flat_map(|table| document.keys(table));
-    keys.filter(|key| is_private(key))
-        .filter_map(|key| Some((key, document.field(key)?)))
-}
-
-/// Whether a site that yields to `other` is the building itself, so that its choices and its address must last. An example is a café with
-/// one node, which is joined by two new nodes that were set up together.
-///
-/// A site that is much older always is. So is a single node, if the other site is no older and is known to be under a day old.
-pub(super) fn is_established(own: Identity, other: Identity, time_us: Option<u64>) -> bool {
-    let Some(older_by_min) = other.since_min.checked_sub(own.since_min) else {
-        return false;
-    };
-    older_by_min > ESTABLISHED_MIN || own.residents <= 1 && is_new(other, time_us)
-}
-
-/// Whether only the present time can tell if `own` [`is_established`]. Computers that have just booted may not have it yet.
-pub(super) fn depends_on_time(own: Identity, other: Identity) -> bool {
-    own.since_min != u32::MAX
-        && is_established(own, other, Some(0)) != is_established(own, other, None)
-}
-
 /// Whether a site is known to be under a day old.
 pub(super) fn is_new(site: Identity, time_us: Option<u64>) -> bool {
     let age_min = |now_us: u64| (now_us / MINUTE_US).saturating_sub(site.since_min.into());
     time_us.is_some_and(|now_us| age_min(now_us) < ESTABLISHED_MIN.into())
 }
 
-/// What remains of a private field when its site yields: a default for the other site, or nothing.
+/// Whether a site is known to be over a day old.
+fn is_old(site: Identity, time_us: Option<u64>) -> bool {
+    time_us.is_some() && !is_new(site, time_us)
+}
+
+/// What remains of a field that a site brings to another. A site-wide setting becomes a default, or is dropped like the queues.
 ///
-/// The name and the time zone remain, because they do no harm as defaults. All settings of a site that [`is_established`] remain too.
-pub(super) fn remnant(key: &Key, field: Field, is_established: bool) -> Option<Field> {
+/// The name and the time zone remain, because they do no harm as defaults. All settings of an established site remain too.
+pub(super) fn remnant(key: &Key, field: &Field, is_established: bool) -> Option<Field> {
+    if !is_site_wide(key) {
+        return (key.table != schema::QUEUES).then(|| field.clone());
+    }
     let remains = is_established || key.column == schema::NAME || key.table == schema::TIMETABLE;
-    let value = field.value.filter(|_| remains && is_site_wide(key))?;
+    let value = field.value.clone().filter(|_| remains)?;
     // An established site's explicit choice beats a default. Any other remnant loses to every other stamp.
     let stamp = Stamp {
         counter: (is_established && field.stamp.counter > 0).into(),

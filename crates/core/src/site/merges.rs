@@ -2,9 +2,9 @@
 
 use super::TIMETABLE_TABLES;
 use super::membership::is_site_wide;
-use super::records::VERSION;
+
 use super::room_settings::ROOM_SETTINGS;
-use super::saved::Saved;
+use super::saved;
 use super::schema::{MUTED, NAME, SPEAKERS, STATION, VOLUME};
 use super::stamps;
 use lanradio_wire::site::{Field, Key, Value};
@@ -50,7 +50,6 @@ fn is_edited(key: &Key) -> bool {
                     .iter()
                     .any(|setting| setting.column == key.column)
         }
-        _ if Saved::has_key(key) => key.column == VERSION,
-        table => TIMETABLE_TABLES.contains(&table),
+        table => TIMETABLE_TABLES.contains(&table) || saved::is_head(key),
     }
 }

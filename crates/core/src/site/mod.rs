@@ -9,25 +9,30 @@
 //!   has overruled
 //! * `origins`: the site's addresses; `arrival`: a new computer that replaces a dead one
 //! * [`room_settings`]: the table of each speaker's settings
-//! * `saved`, `records`: playlists and radios, and how they are spread over fields; `renamed_songs`: playlists that follow their files
+//! * `saved`, `long_text`, [`logins`]: playlists and radios; `renamed_songs`: playlists that follow their files
+//! * `history`: the changes that can be undone; `renames`: how rules follow a room or a playlist
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge; `faults`: what is wrong at each node
 //! * `roll_call`: when a short command has heard of all rooms
-//! * `speaker`: this node's own settings; `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
+//! * `speaker`: this node's own settings; `editing`, `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
 
 mod arrival;
 mod authoring;
 mod beacons;
 mod conflicts;
 mod document;
+mod editing;
 mod edits;
 mod exchange;
 mod faults;
 pub mod framing;
 mod gossip;
 mod guests;
+mod history;
 mod interface;
 mod joining;
 mod journal;
+pub mod logins;
+mod long_text;
 mod membership;
 mod merges;
 mod neighbours;
@@ -35,9 +40,10 @@ mod networks;
 mod origins;
 mod pending;
 mod persistence;
-mod records;
+
 mod refusal;
 mod renamed_songs;
+mod renames;
 mod roll_call;
 pub mod room_settings;
 mod saved;
@@ -61,12 +67,15 @@ pub use edits::{Edit, Move, backup};
 use exchange::Exchange;
 pub use faults::{FaultLog, Reported, Symptom};
 pub use guests::{GuestMode, Guests};
-pub use interface::{Activity, Config, Destination, Output};
+pub use history::{Change, ChangeId};
+pub use interface::{Activity, Config, Destination, Output, Residence};
+use joining::{Home, Meeting};
 use journal::Journal;
 pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
 use lanradio_wire::NodeId;
+use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::{Body, Field, Key, Playback, Presence, SpeakerId, Storage};
+use lanradio_wire::site::{Body, Field, Key, Playback, Presence, SpeakerId};
 use lanradio_wire::time::{ClockMap, Instant};
 pub use merges::Replacement;
 pub use neighbours::Neighbour;
@@ -74,8 +83,9 @@ use neighbours::Neighbours;
 pub use networks::{MAX_GUEST_NETWORKS, Network};
 pub use origins::{ADDRESSES, Origin};
 pub use pending::Confirmation;
-use pending::{Own, Pending};
+use pending::Pending;
 pub use refusal::Refusal;
+pub use renames::{MIN_ID_DIGITS, RENAMES, Renames};
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
 pub(crate) use schema::QUEUES;
 pub use schema::{Flags, MAX_WISH_LIMIT, OFF, Settings, Tuning};
@@ -100,18 +110,20 @@ pub struct Site {
     document: Document,
     /// A cache of the document's playlists and radios, dropped whenever they change.
     saved: OnceCell<Arc<Saved>>,
-    /// `None` unless the node is resident.
+    /// `None` unless the node stores this site.
     journal: Option<Journal>,
+    has_disk: bool,
+    /// `None` unless the node has stored another site than the one that it is in.
+    home: Option<Home>,
+    /// `None` if the site has no passphrase.
+    keys: Option<Keyring>,
     speaker: Option<OwnSpeaker>,
     /// The settings of the last `Output::Settings`.
     settings: Option<Settings>,
     activity: Activity,
     presence: Presence,
     neighbours: Neighbours,
-    /// Since when nodes of another site have been running beside this one.
-    other_site_since: Option<Instant>,
-    /// When this process founded a site, if it has.
-    founded_at: Option<Instant>,
+    meeting: Meeting,
     /// When this resident became new in its site; `None` once it has looked for a speaker to replace.
     arrived_at: Option<Instant>,
     beacons: Beacons,
@@ -136,16 +148,21 @@ impl Site {
     pub fn new(config: Config, now: Instant) -> Site {
         let Config {
             process,
-            is_resident,
+            residence,
             flags,
             ..
         } = config;
+        let is_resident = residence == Residence::Resident;
         let mut site = Site {
             process,
             started: now,
             document: Document::default(),
             saved: OnceCell::new(),
-            journal: is_resident.then(Journal::default),
+            journal: matches!(residence, Residence::Resident | Residence::WithFile)
+                .then(Journal::default),
+            has_disk: residence != Residence::Diskless,
+            home: None,
+            keys: None,
             speaker: config
                 .speaker
                 .map(|speaker| OwnSpeaker::new(speaker, process, is_resident)),
@@ -167,12 +184,13 @@ impl Site {
                 faults: Vec::new(),
                 settings: Vec::new(),
                 last_setting: room_settings::last_number(),
+                has_saved: false,
                 rooms_digest: None,
+                left: None,
             },
             flags,
             neighbours: Neighbours::default(),
-            other_site_since: None,
-            founded_at: None,
+            meeting: Meeting::default(),
             arrived_at: None,
             beacons: Beacons::new(now),
             exchange: Exchange::new(),
@@ -190,25 +208,19 @@ impl Site {
         site
     }
 
-    /// Makes an edit. [`Output::Done`] later reports on it under `ticket`.
-    ///
-    /// # Errors
-    /// If the edit is refused; nothing has changed then.
-    pub fn handle_edit(&mut self, ticket: u64, edit: Edit, now: Instant) -> Result<(), Refusal> {
-        self.now = self.now.max(now);
-        if self.pending.is_full() {
-            return Err(Refusal::Busy);
+    /// Sets the site's keys, and seals the radios' logins with the first of them.
+    pub fn set_keys(&mut self, keys: Keyring) {
+        if self.keys.as_ref() != Some(&keys) {
+            let sealed = saved::resealed(&self.document, self.keys.as_ref(), &keys);
+            self.keys = Some(keys);
+            self.saved.take();
+            self.publish(&sealed);
         }
-        let mut effect = edits::effect(edit, &self.document, &self.view(), self.presence.identity)?;
-        let fields = self.stamp(effect.changes)?;
-        let outdated = effect.outdated.into_iter();
-        let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
-        let published: Vec<_> = fields.iter().cloned().chain(retractions).collect();
-        self.publish(&published);
-        self.conflicts.handle_edit(&fields, self.now);
-        effect.targets.remove(&self.process);
-        self.pending.push(ticket, fields, effect.targets, self.now);
-        Ok(())
+    }
+
+    /// The site's keys, if it has a passphrase.
+    pub fn keys(&self) -> Option<&Keyring> {
+        self.keys.as_ref()
     }
 
     /// Changes fields directly, and broadcasts them.
@@ -271,22 +283,8 @@ impl Site {
         }
         self.review_identity();
         self.review_arrival();
-        let time_us = self.time_us();
-        let repeated = self
-            .pending
-            .poll_repeats(&self.document, self.process, time_us);
-        self.publish(&repeated);
+        self.advance_edits();
         self.store();
-        let done = self.pending.poll_done(
-            self.own(),
-            &self.neighbours,
-            self.is_settled(self.now),
-            self.now,
-        );
-        self.outputs.extend(
-            done.into_iter()
-                .map(|(ticket, confirmation)| Output::Done(ticket, confirmation)),
-        );
         self.gossip();
     }
 
@@ -334,8 +332,13 @@ impl Site {
         &self.presence
     }
 
-    /// The other running nodes.
+    /// The other running nodes of this site.
     pub fn neighbours(&self) -> impl Iterator<Item = &Neighbour> {
+        self.neighbours.of_site(self.presence.identity)
+    }
+
+    /// The other running nodes, including those of other sites. They all share the stations.
+    pub fn all_neighbours(&self) -> impl Iterator<Item = &Neighbour> {
         self.neighbours.iter()
     }
 
@@ -348,7 +351,7 @@ impl Site {
     pub fn saved(&self) -> Arc<Saved> {
         Arc::clone(
             self.saved
-                .get_or_init(|| Arc::new(Saved::of(&self.document))),
+                .get_or_init(|| Arc::new(Saved::of(&self.document, self.keys()))),
         )
     }
 
@@ -384,7 +387,7 @@ impl Site {
             addr,
             http_port: presence.http_port,
         };
-        let mut others: Vec<_> = self.neighbours.iter().collect();
+        let mut others: Vec<_> = self.neighbours().collect();
         others.sort_by_key(|node| node.heard_at());
         let others = others.into_iter().map(|node| {
             (
@@ -430,6 +433,7 @@ impl Site {
             sounds: self.activity.sounds,
             faults: self.activity.faults.clone(),
             station: Some(station.clone()),
+            has_saved: membership::has_saved(&self.document),
             ..self.presence.clone()
         };
         if let Some(speaker) = &mut self.speaker {
@@ -456,18 +460,8 @@ impl Site {
             self.presence = presence;
             self.beacons.handle_news();
         }
-        if self.journal.is_some() && self.record_at.is_none() {
+        if self.presence.is_resident && self.record_at.is_none() {
             self.record_at = Some(self.now + RECORD_EVERY);
-        }
-    }
-
-    fn own(&self) -> Own {
-        Own {
-            digest: self.document.digest(),
-            storage: self
-                .journal
-                .as_ref()
-                .map_or(Storage::None, Journal::storage),
         }
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::station::roster::MAX_NODES;
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Beacon, Presence, Route, Storage};
+use lanradio_wire::site::{Beacon, Identity, Presence, Route, Storage};
 use lanradio_wire::time::Instant;
 
 /// The interval between a node's beacons in a small site.
@@ -179,9 +179,20 @@ impl Neighbours {
     pub(super) fn iter(&self) -> impl Iterator<Item = &Neighbour> + Clone {
         self.nodes.values()
     }
+
+    /// The nodes that share the document of the site `own`.
+    pub(super) fn of_site(&self, own: Option<Identity>) -> impl Iterator<Item = &Neighbour> {
+        self.iter().filter(move |node| node.is_of_site(own))
+    }
 }
 
 impl Neighbour {
+    /// Whether it may belong to the site `own`. A node without an id may belong to any.
+    pub(super) fn is_of_site(&self, own: Option<Identity>) -> bool {
+        own.zip(self.presence.identity)
+            .is_none_or(|(own, its)| own.id == its.id)
+    }
+
     /// Whether the neighbour's multicast or broadcast arrives here. This is assumed until one of its group beacons is overdue.
     pub fn is_heard_on_group(&self, now: Instant) -> bool {
         now < self.group_due_at

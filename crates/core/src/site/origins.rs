@@ -35,7 +35,7 @@ pub enum Origin {
 impl Site {
     /// The site's origins, the main one first. There are none until it has had a resident.
     pub fn origins(&self) -> Vec<Origin> {
-        let identity = self.presence.identity;
+        let identity = self.presence.identity.filter(|site| site.residents > 0);
         identity.map_or_else(Vec::new, |identity| all(&self.document, identity))
     }
 
@@ -59,6 +59,7 @@ impl Origin {
     /// The origins of a site, as the values of a backup.
     pub fn backup(document: &Document, identity: Option<Identity>) -> Vec<(Key, Value)> {
         let origins = identity
+            .filter(|site| site.residents > 0)
             .into_iter()
             .flat_map(|identity| all(document, identity));
         let value = |(row, origin): (usize, Origin)| {

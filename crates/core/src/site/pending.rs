@@ -1,4 +1,4 @@
-//! Edits that wait until the nodes concerned have applied them, and a resident node has stored them.
+//! Edits that wait until the nodes concerned have applied them, and until a disk has them if they change something saved.
 //!
 //! Edits are not acknowledged individually. A beacon with this node's own digest proves that its sender has every edit made here.
 //!
@@ -10,15 +10,19 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::document::Document;
-use super::neighbours::{Neighbour, Neighbours};
+use super::history::ChangeId;
+use super::journal::Journal;
+use super::neighbours::Neighbour;
 use super::stamps;
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Field, Key, Storage};
+use lanradio_wire::site::{Field, Key, Storage, Value};
 use lanradio_wire::time::Instant;
 
 /// The most edits that may wait at once.
 const MAX_PENDING: usize = 64;
-/// How long an edit waits for confirmation. It takes effect either way, and reaches the other nodes when they return.
+/// How long an edit of something saved waits for a disk, before it is taken back. A command waits 4 s for its response.
+const STORE_WITHIN: Duration = Duration::from_millis(3_500);
+/// How long an edit waits for the other nodes. It takes effect either way, and reaches the other nodes when they return.
 const CONFIRM_WITHIN: Duration = Duration::from_millis(1_500);
 const ASK_EVERY: Duration = Duration::from_millis(40);
 /// The number of nodes that are asked whether they have an edit, residents first. One confirmation is enough.
@@ -27,19 +31,48 @@ const ASKED_NODES: usize = 3;
 const MAX_REPEATS: u8 = 2;
 
 /// The progress of an edit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Confirmation {
     /// Every running speaker that it concerns has applied it.
     pub is_applied: bool,
-    /// It is on the disk of a resident node.
+    /// It is on a disk. That is always so if it changes something saved.
     pub is_stored: bool,
+    /// Its entry in the history, if it has changed something saved.
+    pub change: Option<ChangeId>,
+    /// It has replaced or removed something saved.
+    pub has_replaced: bool,
 }
 
-/// The state of this node's own copy of the document.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Own {
+/// An edit that has been made.
+#[derive(Debug)]
+pub(super) struct Made {
+    pub(super) ticket: u64,
+    /// Its fields, except those that a later edit of this node has replaced.
+    pub(super) fields: Vec<(Key, Field)>,
+    /// The neighbours that it concerns.
+    pub(super) targets: BTreeSet<NodeId>,
+    /// All fields that it has written, including its entry in the history.
+    pub(super) overwritten: Vec<Overwritten>,
+    /// It is refused unless a disk takes it.
+    pub(super) needs_disk: bool,
+    pub(super) confirmation: Confirmation,
+}
+
+/// A field before an edit, and its value afterwards.
+#[derive(Debug)]
+pub(super) struct Overwritten {
+    pub(super) key: Key,
+    pub(super) before: Option<Field>,
+    pub(super) after: Option<Value>,
+}
+
+/// The copies of the document: this node's own, and those of the other nodes of its site.
+pub(super) struct Copies<'a> {
     pub(super) digest: u64,
-    pub(super) storage: Storage,
+    pub(super) journal: Option<&'a Journal>,
+    pub(super) neighbours: Vec<&'a Neighbour>,
+    /// The other nodes have had time to answer.
+    pub(super) is_settled: bool,
 }
 
 /// The waiting edits.
@@ -53,22 +86,22 @@ pub(super) struct Pending {
 
 #[derive(Debug)]
 struct Waiting {
-    ticket: u64,
-    /// Its fields, except those that a later edit of this node has replaced.
-    fields: Vec<(Key, Field)>,
+    edit: Made,
+    made_at: Instant,
     repeats: u8,
-    /// The neighbours that it concerns.
-    targets: BTreeSet<NodeId>,
-    /// The targets that have not applied it yet.
-    unapplied: BTreeSet<NodeId>,
-    /// The targets that have not applied it, or are still writing it.
-    unfinished: BTreeSet<NodeId>,
+    progress: Progress,
+}
+
+/// How far the latest version of an edit has spread.
+#[derive(Debug, Default)]
+struct Progress {
     /// The neighbours that are known to have received it. Their later writes are meant to replace it.
     holders: BTreeSet<NodeId>,
+    /// The targets that have applied it and are not writing it, or that have gone.
+    finished: BTreeSet<NodeId>,
     /// Another node has had the same document as this one, or there is no other node.
     is_shared: bool,
     is_stored: bool,
-    until: Instant,
 }
 
 impl Pending {
@@ -76,20 +109,22 @@ impl Pending {
         self.edits.len() >= MAX_PENDING
     }
 
-    pub(super) fn push(
-        &mut self,
-        ticket: u64,
-        fields: Vec<(Key, Field)>,
-        targets: BTreeSet<NodeId>,
-        now: Instant,
-    ) {
-        let keys: BTreeSet<&Key> = fields.iter().map(|(key, _)| key).collect();
+    pub(super) fn is_empty(&self) -> bool {
+        self.edits.is_empty()
+    }
+
+    pub(super) fn push(&mut self, edit: Made, now: Instant) {
+        let keys: BTreeSet<&Key> = edit.fields.iter().map(|(key, _)| key).collect();
         for earlier in &mut self.edits {
-            earlier.fields.retain(|(key, _)| !keys.contains(key));
+            earlier.edit.fields.retain(|(key, _)| !keys.contains(key));
         }
         self.ask_at = now;
-        self.edits
-            .push(Waiting::new(ticket, fields, targets, now + CONFIRM_WITHIN));
+        self.edits.push(Waiting {
+            edit,
+            made_at: now,
+            repeats: 0,
+            progress: Progress::default(),
+        });
     }
 
     /// Restamps the edits of `process` that have lost to another node's earlier edit, and returns their fields.
@@ -99,101 +134,106 @@ impl Pending {
         process: NodeId,
         time_us: Option<u64>,
     ) -> Vec<(Key, Field)> {
-        if self.edits.is_empty()
-            || std::mem::replace(&mut self.compared, document.digest()) == document.digest()
-        {
+        if std::mem::replace(&mut self.compared, document.digest()) == document.digest() {
             return Vec::new();
         }
         let mut repeated = Vec::new();
-        for edit in &mut self.edits {
-            if edit.repeats == MAX_REPEATS
-                || !edit.has_lost_to_earlier_edit(document, process, time_us)
+        for waiting in &mut self.edits {
+            if waiting.repeats == MAX_REPEATS
+                || !waiting.has_lost_to_earlier_edit(document, process, time_us)
             {
                 continue;
             }
-            let changes = edit.fields.drain(..).map(|(key, field)| (key, field.value));
+            let changes = waiting
+                .edit
+                .fields
+                .drain(..)
+                .map(|(key, field)| (key, field.value));
             if let Some(fields) = document.stamp(changes.collect(), process, time_us) {
                 repeated.extend(fields.iter().cloned());
-                *edit = Waiting {
-                    repeats: edit.repeats + 1,
-                    ..Waiting::new(edit.ticket, fields, edit.targets.clone(), edit.until)
-                };
+                waiting.edit.fields = fields;
+                waiting.repeats += 1;
+                waiting.progress = Progress::default();
             }
         }
         repeated
     }
 
-    /// Removes and returns the edits that are confirmed or have waited long enough.
+    /// Removes and returns the edits that are confirmed, or have waited long enough for the other nodes.
     pub(super) fn poll_done(
         &mut self,
-        own: Own,
-        neighbours: &Neighbours,
-        is_settled: bool,
+        copies: &Copies<'_>,
         now: Instant,
     ) -> Vec<(u64, Confirmation)> {
-        if self.edits.is_empty() {
-            return Vec::new();
-        }
-        let has_all = |node: &Neighbour| node.digest == own.digest;
-        let is_stored = own.storage == Storage::Stored
-            || neighbours
-                .iter()
-                .any(|node| has_all(node) && node.storage == Storage::Stored);
-        let can_store = own.storage != Storage::None
-            || neighbours.iter().any(|node| node.storage != Storage::None);
-        // A node that has just started may not have heard the others yet.
-        let is_alone = is_settled && neighbours.iter().next().is_none();
-        let is_shared = is_alone || neighbours.iter().any(has_all);
-        let done = self.edits.extract_if(.., |edit| {
-            let holders = neighbours.iter().filter(|node| has_all(node));
-            edit.holders.extend(holders.map(|node| node.process));
-            edit.is_shared |= is_shared;
-            edit.is_stored |= is_stored;
-            edit.unapplied
-                .retain(|process| !neighbours.get(*process).is_some_and(has_all));
-            edit.unfinished.retain(|process| {
-                neighbours
-                    .get(*process)
-                    .is_some_and(|node| !has_all(node) || node.storage == Storage::Pending)
-            });
-            let is_safe = (edit.is_stored || !can_store) && own.storage != Storage::Pending;
-            edit.unfinished.is_empty() && edit.is_shared && is_safe || now >= edit.until
-        });
-        done.map(|edit| {
+        let done = self
+            .edits
+            .extract_if(.., |waiting| waiting.advance(copies, now));
+        let confirm = |Waiting { edit, progress, .. }| {
             let confirmation = Confirmation {
-                is_applied: edit.unapplied.is_empty(),
-                is_stored: edit.is_stored,
+                is_applied: edit.targets.is_subset(&progress.holders),
+                is_stored: progress.is_stored,
+                ..edit.confirmation
             };
             (edit.ticket, confirmation)
-        })
-        .collect()
+        };
+        done.map(confirm).collect()
+    }
+
+    /// Whether an edit still needs a disk.
+    pub(super) fn needs_disk(&self) -> bool {
+        self.edits.iter().any(Waiting::needs_disk)
+    }
+
+    /// Whether an edit needs a disk, and the other nodes have had their time.
+    pub(super) fn is_disk_overdue(&self, now: Instant) -> bool {
+        self.has_waited_for_disk(CONFIRM_WITHIN, now)
+    }
+
+    /// Removes and returns all edits that need a disk, the latest first, if none will take them in time. They may build on each other.
+    /// Each comes with whether another node is known to have it.
+    pub(super) fn poll_refused(&mut self, can_store: bool, now: Instant) -> Vec<(Made, bool)> {
+        // An edit is taken back differently if it has spread, so that has to be known first.
+        let is_known = |waiting: &Waiting| waiting.progress.is_shared || !waiting.needs_disk();
+        let is_hopeless =
+            !can_store && (self.edits.iter().all(is_known) || self.is_disk_overdue(now));
+        if !is_hopeless && !self.has_waited_for_disk(STORE_WITHIN, now) {
+            return Vec::new();
+        }
+        let refused = self.edits.extract_if(.., |waiting| waiting.needs_disk());
+        let mut refused = Vec::from_iter(
+            refused.map(|waiting| (waiting.edit, !waiting.progress.holders.is_empty())),
+        );
+        refused.reverse();
+        refused
     }
 
     /// The nodes to ask for a beacon now.
-    pub(super) fn poll_asks(
+    pub(super) fn poll_asks<'a>(
         &mut self,
-        neighbours: &Neighbours,
+        others: impl Iterator<Item = &'a Neighbour>,
         now: Instant,
     ) -> BTreeSet<SocketAddr> {
         if self.poll_timeout().is_none_or(|at| at > now) {
             return BTreeSet::new();
         }
         self.ask_at = now + ASK_EVERY;
-        let targets = self.edits.iter().flat_map(|edit| &edit.unfinished);
-        let is_safe = |edit: &Waiting| edit.is_shared && edit.is_stored;
+        let unfinished = BTreeSet::from_iter(self.edits.iter().flat_map(Waiting::unfinished));
+        let is_safe = |waiting: &Waiting| waiting.progress.is_shared && !waiting.needs_disk();
         let wanted = if self.edits.iter().all(is_safe) {
             0
         } else {
             ASKED_NODES
         };
-        let mut others: Vec<_> = neighbours.iter().collect();
+        let mut others = Vec::from_iter(others);
         // Those that were heard last are the most likely to be alive.
         others.sort_by_key(|node| {
             std::cmp::Reverse((node.storage != Storage::None, node.heard_at()))
         });
-        let targets = targets.filter_map(|process| neighbours.get(*process));
+        let targets = others
+            .iter()
+            .filter(|node| unfinished.contains(&node.process));
         targets
-            .chain(others.into_iter().take(wanted))
+            .chain(others.iter().take(wanted))
             .map(|node| node.addr)
             .collect()
     }
@@ -201,27 +241,54 @@ impl Pending {
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         (!self.edits.is_empty()).then_some(self.ask_at)
     }
+
+    fn has_waited_for_disk(&self, duration: Duration, now: Instant) -> bool {
+        let mut edits = self.edits.iter();
+        edits.any(|waiting| waiting.needs_disk() && now >= waiting.made_at + duration)
+    }
 }
 
 impl Waiting {
-    fn new(
-        ticket: u64,
-        fields: Vec<(Key, Field)>,
-        targets: BTreeSet<NodeId>,
-        until: Instant,
-    ) -> Waiting {
-        Waiting {
-            ticket,
-            fields,
-            repeats: 0,
-            unapplied: targets.clone(),
-            unfinished: targets.clone(),
-            targets,
-            holders: BTreeSet::new(),
-            is_shared: false,
-            is_stored: false,
-            until,
+    /// Updates the progress, and returns whether the edit is done.
+    fn advance(&mut self, copies: &Copies<'_>, now: Instant) -> bool {
+        let Waiting { edit, progress, .. } = self;
+        let has_all = |node: &&&Neighbour| node.digest == copies.digest;
+        for node in copies.neighbours.iter().filter(has_all) {
+            progress.holders.insert(node.process);
+            progress.is_stored |= node.storage == Storage::Stored;
+            if node.storage != Storage::Pending || !edit.needs_disk {
+                progress.finished.insert(node.process);
+            }
         }
+        let is_gone = |target: &&NodeId| {
+            copies
+                .neighbours
+                .iter()
+                .all(|node| node.process != **target)
+        };
+        progress
+            .finished
+            .extend(edit.targets.iter().filter(is_gone));
+        // A node that has just started may not have heard the others yet.
+        progress.is_shared |=
+            !progress.holders.is_empty() || copies.is_settled && copies.neighbours.is_empty();
+        let has_it =
+            |journal: &Journal| edit.overwritten.iter().all(|field| journal.has(&field.key));
+        progress.is_stored |= copies.journal.is_some_and(has_it);
+        let is_writing =
+            |journal: &Journal| journal.storage() == Storage::Pending && !has_it(journal);
+        let awaits_own_disk = edit.needs_disk && copies.journal.is_some_and(is_writing);
+        let has_spread =
+            progress.is_shared && !awaits_own_disk && self.unfinished().next().is_none();
+        !self.needs_disk() && (has_spread || now >= self.made_at + CONFIRM_WITHIN)
+    }
+
+    fn needs_disk(&self) -> bool {
+        self.edit.needs_disk && !self.progress.is_stored
+    }
+
+    fn unfinished(&self) -> impl Iterator<Item = &NodeId> {
+        self.edit.targets.difference(&self.progress.finished)
     }
 
     fn has_lost_to_earlier_edit(
@@ -230,11 +297,11 @@ impl Waiting {
         process: NodeId,
         time_us: Option<u64>,
     ) -> bool {
-        self.fields.iter().any(|(key, own)| {
+        self.edit.fields.iter().any(|(key, own)| {
             // A field is missing if this node has just joined another site.
             document.field(key).is_none_or(|rival| {
                 let is_later = rival.stamp.author == process
-                    || self.holders.contains(&rival.stamp.author)
+                    || self.progress.holders.contains(&rival.stamp.author)
                     || stamps::is_later(rival.stamp.counter, own.stamp.counter, time_us);
                 rival.value != own.value && !is_later
             })

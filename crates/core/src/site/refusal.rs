@@ -1,5 +1,6 @@
 //! The reasons why an edit of the site is refused.
 
+use super::history::ChangeId;
 use lanradio_wire::site::Key;
 
 /// The most rooms or ids that an error lists.
@@ -54,6 +55,22 @@ pub enum Refusal {
         "the site has no room for more: it holds at most {0} radios, or fewer with long addresses; remove a radio first"
     )]
     TooManyRadios(usize),
+    #[error(
+        "this address has a login, which anybody on the network could read; give the site a passphrase with lanradio key, or play the address with lanradio send"
+    )]
+    LoginWithoutPassphrase,
+    #[error("the site remembers no change that can be undone")]
+    NothingToUndo,
+    #[error(
+        "the site does not remember the change {0}; without an id, the latest change is undone"
+    )]
+    NoSuchChange(ChangeId),
+    #[error(
+        "cannot undo the change that {0}, because somebody has changed the same thing since; edit it instead"
+    )]
+    ChangedSince(String),
+    #[error("no computer of another site is running on this network, so there is nothing to join")]
+    NoOtherSite,
     #[error("{0}")]
     Invalid(String),
     #[error(

@@ -41,10 +41,11 @@ impl Site {
         {
             return Ok(());
         }
-        let mut changes = saved::replace_songs(new_ids, &self.document)?;
+        let changes = saved::replace_songs(new_ids, &self.document);
         if !changes.is_empty() {
-            changes.insert(0, (key, version));
+            self.write(vec![(key, version)])?;
+            self.amend(changes);
         }
-        self.write(changes)
+        Ok(())
     }
 }

@@ -99,7 +99,11 @@ impl OwnSpeaker {
                 self.volume.is_muted = wanted.is_muted;
             }
         }
-        let mut settings = row.settings(flags, self.volume, &RoomTunings::of(document));
+        let given = self
+            .config
+            .is_volume_fixed
+            .then_some(self.config.volume.percent);
+        let mut settings = row.settings(flags, self.volume, given, &RoomTunings::of(document));
         settings.speaker.is_id_doubtful = self.is_id_doubtful;
         settings
     }

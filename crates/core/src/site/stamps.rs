@@ -23,6 +23,8 @@ const TICK_BITS: u32 = 36;
 const ERA_US: u64 = 60_000_000;
 /// The most that two correct clocks differ: 5 s.
 const MAX_SKEW_TICKS: u64 = 40;
+/// No field is amended more often, and no two random authors are this close.
+const MAX_AMENDMENTS: u64 = 1 << 16;
 
 /// The counter of an edit that replaces `known`; `None` if there is no higher one. `time_us` is the site's time, if that is trusted.
 pub(super) fn next_counter(known: u64, time_us: Option<u64>) -> Option<u64> {
@@ -45,6 +47,12 @@ pub(super) fn next_counter(known: u64, time_us: Option<u64>) -> Option<u64> {
 pub(super) fn of_amendment(known: Stamp) -> Option<Stamp> {
     let author = NodeId(known.author.0.checked_add(1)?);
     Some(Stamp { author, ..known })
+}
+
+/// Whether `present` is the stamp `original`, or that of one of its amendments.
+pub(super) fn is_amended(original: Stamp, present: Stamp) -> bool {
+    present.counter == original.counter
+        && present.author.0.wrapping_sub(original.author.0) <= MAX_AMENDMENTS
 }
 
 /// Whether `rival` was stamped after `own`, by clocks that agree with `time_us`.

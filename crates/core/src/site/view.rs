@@ -24,7 +24,7 @@ pub(super) const FULL_VOLUME: Volume = Volume {
 pub struct View {
     /// The site's name, if it has one.
     pub name: Option<String>,
-    /// The highest volume of rooms that have no limit of their own.
+    /// The highest volume of rooms that have no limit of their own; `None` if it has been lifted.
     pub max_volume: Option<u16>,
     /// The rooms, sorted by name.
     pub rooms: Vec<Room>,
@@ -293,7 +293,7 @@ impl SpeakerView {
 
     fn offline(row: &Row<'_>, tunings: &RoomTunings) -> SpeakerView {
         let flags = row.flags();
-        let settings = row.settings(&flags, row.volume(FULL_VOLUME), tunings);
+        let settings = row.settings(&flags, row.volume(FULL_VOLUME), None, tunings);
         let station = match settings.tuning {
             Tuning::Automatic => Some(String::new()),
             Tuning::Station(name) => Some(name),

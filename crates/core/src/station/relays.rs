@@ -74,11 +74,11 @@ impl Relays {
         }
     }
 
-    /// Replaces the encrypted server address of `mount`, because the key may have changed. `target` encrypts it for the given origin.
-    pub fn retarget(&mut self, mount: u64, target: impl FnOnce(NodeId) -> Vec<u8>) {
+    /// Replaces the encrypted server address of `mount`, because the key may have changed.
+    pub fn retarget(&mut self, mount: u64, target: Vec<u8>) {
         self.0
             .entry(mount)
-            .and_modify(|relay| relay.message.target = target(relay.message.origin));
+            .and_modify(|relay| relay.message.target = target);
     }
 
     /// Gives up a relay because this standby cannot connect to the server.

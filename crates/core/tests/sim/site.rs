@@ -5,6 +5,7 @@
 //! * `rooms`: names, ids, flags and offline rooms; `edits`: partitions, stale editors and confirmations
 //! * `mishaps`: long separations, wrong clocks, and boxes from other sites
 //! * `succession`: new computers that replace dead ones, with or without a backup
+//! * `meetings`: computers that are carried between buildings, and sites without a resident; `undo`: the history and renames
 //! * `roll_call`: a short command's search for the rooms
 //! * `moves`: temporary moves and temporary stations
 //! * `saved`: playlists, radios and the settings for guests
@@ -15,6 +16,7 @@ mod costs;
 mod disk;
 mod edits;
 mod limits;
+mod meetings;
 mod mishaps;
 mod moves;
 mod network;
@@ -23,4 +25,5 @@ mod rooms;
 mod saved;
 mod seeds;
 mod succession;
+mod undo;
 mod world;

@@ -2,6 +2,7 @@
 
 mod comparisons;
 mod days;
+mod descriptions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +17,7 @@ use crate::refusal::{Refusal, quoted};
 use crate::rule::{Rule, RuleId};
 use crate::table::raises;
 use crate::table::{
-    self, Alarm, MAX_SOUNDS, MAX_SOUNDS_BYTES, RULES, SOUNDS, Sound, SoundRows, Timetable,
+    self, Alarm, ENABLED, MAX_SOUNDS, MAX_SOUNDS_BYTES, RULES, RuleRows, SOUNDS, Sound, Timetable,
 };
 pub use comparisons::{Replace, RuleChanges};
 use comparisons::{check_stations, identity, successors};
@@ -50,8 +51,7 @@ pub enum Edit {
     RemoveRules(Vec<RuleId>),
     /// Enables or disables rules.
     EnableRules(Vec<RuleId>, bool),
-    /// Renames a room, from the first name to the second, in all rules that address it.
-    RenameRoom(String, String),
+
     /// Sets the site's time zone.
     Zone(TimeZone),
     /// Assigns day types, replacing existing assignments for the same days. Imported days give way to a holiday.
@@ -75,6 +75,8 @@ pub enum Edit {
 pub struct Effect {
     /// What has to be written to the document.
     pub changes: Changes,
+    /// What the edit does, in the past tense; `None` for the alarm, which is never undone.
+    pub what: Option<String>,
     /// Defaults to write along with the changes. They lose to any value that somebody has chosen.
     pub assumed: Changes,
     /// The IDs of the rules of an [`Edit::AddRules`], in the order given, including rules that already existed.
@@ -106,9 +108,12 @@ impl Edit {
             document,
             now,
             seed,
-            sounds: SoundRows::of(document),
+            rows: RuleRows::of(document),
             changes: BTreeMap::new(),
-            effect: Effect::default(),
+            effect: Effect {
+                what: self.describe(table),
+                ..Effect::default()
+            },
         };
         match self {
             Edit::AddRules {
@@ -126,11 +131,11 @@ impl Edit {
                 rule.check()?;
                 table.check_day_type(&rule)?;
                 check_stations(table.rules.iter().filter(|old| old.id != rule.id), [&rule])?;
-                editor.change_rule(editor.rule(rule.id)?, rule);
+                editor.change_rule(editor.rule(rule.id)?, rule, None)?;
             }
             Edit::RemoveRules(ids) => {
                 for id in BTreeSet::from_iter(ids) {
-                    editor.remove(RULES.key(editor.rule(id)?.id.0));
+                    editor.replace_rule(editor.rule(id)?.id.0, None)?;
                     editor.effect.removed += 1;
                 }
             }
@@ -143,10 +148,11 @@ impl Edit {
                             is_enabled,
                             ..old.clone()
                         },
-                    );
+                        Some(ENABLED),
+                    )?;
                 }
             }
-            Edit::RenameRoom(old, new) => editor.rename_room(&old, &new)?,
+
             Edit::Zone(zone) => editor.set_zone(Some(&zone))?,
             Edit::AssignDays(days) => {
                 let (changes, warnings) = DayChanges::assigning(table, days)?;
@@ -182,7 +188,7 @@ struct Editor<'a> {
     document: &'a Document,
     now: Option<Timestamp>,
     seed: u64,
-    sounds: SoundRows,
+    rows: RuleRows<'a>,
     changes: BTreeMap<Key, Option<Value>>,
     effect: Effect,
 }
@@ -206,7 +212,7 @@ impl<'a> Editor<'a> {
             ids.insert(identity(rule), old.id);
             let has_new_kind = rule.music_kind.is_some() && rule.music_kind != old.music_kind;
             if old.is_enabled != rule.is_enabled || has_new_kind {
-                self.renew_rule(old, rule);
+                self.renew_rule(old, rule)?;
             }
         }
         let mut freed = BTreeSet::from_iter(removed.iter().map(|old| old.id.0));
@@ -218,11 +224,11 @@ impl<'a> Editor<'a> {
         for (old, rule) in successors(removed, &mut new) {
             freed.remove(&old.id.0);
             ids.insert(identity(rule), old.id);
-            self.renew_rule(old, rule);
+            self.renew_rule(old, rule)?;
         }
         let freed = Vec::from_iter(freed);
         for row in &freed {
-            self.remove(RULES.key(*row));
+            self.replace_rule(*row, None)?;
         }
         let rows = RULES.take(self.document, new.len(), &freed, self.seed)?;
         for (rule, row) in new.into_iter().zip(rows) {
@@ -232,7 +238,7 @@ impl<'a> Editor<'a> {
                 scheduled_since: None,
                 ..rule.clone()
             };
-            self.put(RULES.key(row), self.sounds.write_rule(&rule));
+            self.replace_rule(row, Some(&rule))?;
         }
         let in_order = rules
             .iter()
@@ -245,40 +251,21 @@ impl<'a> Editor<'a> {
     }
 
     /// Replaces a rule with the added one that continues it.
-    fn renew_rule(&mut self, old: &Rule, new: &Rule) {
+    fn renew_rule(&mut self, old: &Rule, new: &Rule) -> Result<(), Refusal> {
         if new.is_enabled && !old.is_enabled {
             self.effect.enabled.push(old.id);
         }
-        self.change_rule(old, new.clone());
+        self.change_rule(old, new.clone(), None)
     }
 
-    fn change_rule(&mut self, old: &Rule, new: Rule) {
+    fn change_rule(&mut self, old: &Rule, new: Rule, meant: Option<&str>) -> Result<(), Refusal> {
         let changed = old.changed_to(new, self.now);
-        self.put(RULES.key(old.id.0), self.sounds.write_rule(&changed));
+        self.changes.extend(self.rows.change(old, &changed, meant)?);
+        Ok(())
     }
 
-    fn rename_room(&mut self, old: &str, new: &str) -> Result<(), Refusal> {
-        let is_old = |room: &String| is_same_name(room, old);
-        for rule in self
-            .table
-            .rules
-            .iter()
-            .filter(|rule| rule.rooms.iter().any(is_old))
-        {
-            let mut rule = rule.clone();
-            for room in rule.rooms.iter_mut().filter(|room| is_old(room)) {
-                *room = new.into();
-            }
-            let mut seen = BTreeSet::new();
-            rule.rooms.retain(|room| seen.insert(room.to_lowercase()));
-            rule.check().map_err(|refusal| {
-                Refusal::Invalid(format!(
-                    "cannot rename the room in rule {}: {refusal}",
-                    rule.id
-                ))
-            })?;
-            self.put(RULES.key(rule.id.0), self.sounds.write_rule(&rule));
-        }
+    fn replace_rule(&mut self, row: u32, rule: Option<&Rule>) -> Result<(), Refusal> {
+        self.changes.extend(self.rows.replace(row, rule)?);
         Ok(())
     }
 
@@ -397,11 +384,11 @@ impl<'a> Editor<'a> {
     /// Empties the rows of a sound, and returns the one that rules refer to.
     fn clear_sound(&mut self, name: &str) -> Option<u32> {
         // Store the names of sounds that were numbered after a clash, so that they keep them when the sound with the plain name changes.
-        for (row, sound) in self.sounds.renamed() {
+        for (row, sound) in self.rows.sounds.renamed() {
             let value = Value::Text(json(sound));
             self.changes.insert(SOUNDS.key(row), Some(value));
         }
-        let rows = Vec::from_iter(self.sounds.named(name));
+        let rows = Vec::from_iter(self.rows.sounds.named(name));
         for row in &rows {
             self.remove(SOUNDS.key(*row));
         }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::as_text::serde_as_text;
 use crate::refusal::{Refusal, quoted};
 use crate::when::{Times, When};
-use lanradio_core::site::has_id;
+use lanradio_core::site::{MIN_ID_DIGITS, has_id};
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
@@ -24,8 +24,6 @@ pub const MAX_LABEL_BYTES: usize = 100;
 /// The longest name of a sound.
 pub const MAX_SOUND_NAME_BYTES: usize = 64;
 const MAX_MUSIC_BYTES: usize = 300;
-/// The digits of an id that `lanradio rooms` shows. With fewer, a rule for the room `B204` or `Cafe` could match another speaker's id.
-const MIN_ID_DIGITS: usize = 8;
 
 /// Identifies a rule for as long as it exists. It is displayed as six hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -132,10 +130,7 @@ impl Rule {
         if longest.to_stored(None).len() <= MAX_VALUE_BYTES {
             Ok(())
         } else {
-            Err(Refusal::Invalid(
-                "this rule is too long; shorten its label, or divide its rooms among several rules"
-                    .into(),
-            ))
+            Err(Refusal::rule_too_long())
         }
     }
 
@@ -278,7 +273,7 @@ impl Rule {
         rule.check_parts().is_ok().then_some(rule)
     }
 
-    fn check_parts(&self) -> Result<(), Refusal> {
+    pub(crate) fn check_parts(&self) -> Result<(), Refusal> {
         let invalid = |message: &str| Err(Refusal::Invalid(message.into()));
         match (&self.action, self.when.times()) {
             (Action::Announce(_), Times::Span(..)) => {

@@ -1,4 +1,4 @@
-//! One node's copies of the sounds. It fetches the sounds that the timetable lists, and drops those that it no longer lists.
+//! One node's copies of the sounds. It fetches the sounds that the timetable lists, and drops those that neither it nor an undo needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,6 +15,9 @@ pub const MAX_COPIES: usize = 2 * MAX_SOUNDS;
 const MAX_TOTAL_BYTES: u32 = 2 * MAX_SOUNDS_BYTES as u32;
 /// A file whose sound is not listed is kept this long, because the node's document may be incomplete.
 const STRAY_KEPT: Duration = Duration::from_secs(600);
+
+/// The most removed or replaced sounds that are kept for an undo.
+const MAX_FORMER: usize = 16;
 
 /// What the owner of the [`Copies`] has to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +44,8 @@ pub struct Copies {
     listed: BTreeMap<String, Sound>,
     /// The sounds' contents. A replaced sound keeps its old contents until the new ones arrive.
     held: BTreeMap<String, Recording>,
+    /// The names under which the sounds that an undo could bring back are held.
+    former: BTreeSet<String>,
     /// When to drop the files that were read from the disk but are still not listed.
     strays_until: Option<Instant>,
     digests: Digests,
@@ -60,6 +65,7 @@ impl Copies {
         Copies {
             listed: BTreeMap::new(),
             held: BTreeMap::new(),
+            former: BTreeSet::new(),
             strays_until: None,
             digests: Digests::default(),
             holders: Holders::new(seed),
@@ -68,6 +74,21 @@ impl Copies {
             is_in_use: false,
             due_at: None,
         }
+    }
+
+    /// Updates the list of the sounds that an undo could bring back, the latest first. Call it before [`Copies::handle_listed`].
+    pub fn handle_former(&mut self, ids: impl Iterator<Item = SoundId>) {
+        let mut outdated = std::mem::take(&mut self.former);
+        for id in ids.take(MAX_FORMER) {
+            // No sound has a control character in its name.
+            let name = format!("\n{id}");
+            if let Some(recording) = self.by_id(id) {
+                self.held.insert(name.clone(), recording.clone());
+            }
+            outdated.remove(&name);
+            self.former.insert(name);
+        }
+        self.held.retain(|name, _| !outdated.contains(name));
     }
 
     /// Updates the list of the timetable's sounds.
@@ -154,7 +175,8 @@ impl Copies {
     pub fn poll_output(&mut self, now: Instant) -> Option<Output> {
         self.poll_timeout().filter(|at| *at <= now)?;
         if self.strays_until.take_if(|until| *until <= now).is_some() {
-            self.held.retain(|name, _| self.listed.contains_key(name));
+            self.held
+                .retain(|name, _| self.listed.contains_key(name) || self.former.contains(name));
         }
         if let Some(job) = self
             .disk

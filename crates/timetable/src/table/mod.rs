@@ -3,6 +3,7 @@
 mod day_rows;
 pub(crate) mod raises;
 mod rows;
+mod rule_rows;
 mod sound_rows;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,12 +22,13 @@ use crate::refusal::{Refusal, quoted};
 use crate::rule::{Rule, RuleId, check_sound_name};
 pub(crate) use day_rows::{DayRows, title_rows};
 use day_rows::{read_day, read_title};
-use lanradio_core::site::{Document, TIMETABLE_TABLES};
+use lanradio_core::site::{self, Change, Document, RENAMES, TIMETABLE_TABLES};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{Key, Value};
 use raises::Provenance;
 use rows::Rows;
+pub(crate) use rule_rows::{ENABLED, RuleRows};
 pub(crate) use sound_rows::{SoundRows, numbered};
 
 /// The maximum number of rules.
@@ -122,10 +124,9 @@ impl Timetable {
     /// Reads the timetable from the document, skipping invalid values. `find_zone` looks up an IANA name.
     pub fn of(document: &Document, find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
         let text = |key: &Key| as_text(document.field(key)?.value.as_ref()?);
-        let sounds = SoundRows::of(document);
+        let rows = RuleRows::of(document);
         let rules = RULES.texts(document).into_iter();
-        let mut rules =
-            Vec::from_iter(rules.filter_map(|(row, text)| sounds.read_rule(RuleId(row), text)));
+        let mut rules = Vec::from_iter(rules.filter_map(|(row, text)| rows.read(row, text)));
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
         let days = DayRows::of(document).valid.into_iter();
         let mut assignments = Vec::from_iter(days.map(|(_, one)| one));
@@ -154,7 +155,7 @@ impl Timetable {
             },
             assignments,
             title_choices: latest(titles),
-            sounds: sounds.into_sounds(),
+            sounds: rows.sounds.into_sounds(),
             alarm: raises::current(&raises).cloned(),
             held_alarm: held.map(|raise| raise.alarm.clone()),
         }
@@ -162,8 +163,31 @@ impl Timetable {
 
     /// A cheap checksum of the timetable's part of a document. It is 0 if the document has never had a timetable.
     pub fn digest(document: &Document) -> u64 {
-        let tables = TIMETABLE_TABLES.iter().chain(&[raises::TABLE]);
+        // Renames matter only to rules.
+        let renames = (document.table_digest(RULES.table) != 0).then_some(&RENAMES);
+        let tables = TIMETABLE_TABLES
+            .iter()
+            .chain(&[raises::TABLE])
+            .chain(renames);
         tables.fold(0, |digest, table| digest ^ document.table_digest(table))
+    }
+
+    /// The values for a backup of the site, in which the rules have the present names of their rooms and playlists.
+    pub fn backup(document: &Document) -> Vec<(Key, Value)> {
+        let mut values = site::backup(document);
+        RuleRows::of(document).export(&mut values);
+        values
+    }
+
+    /// Makes the rules of a backup refer to the rooms and playlists that have their names in `document`.
+    pub fn bind_backup(document: &Document, values: &mut [(Key, Value)]) {
+        RuleRows::of(document).import(values);
+    }
+
+    /// The sounds that an undo could bring back, the latest first.
+    pub fn former_sounds(document: &Document) -> impl Iterator<Item = Sound> {
+        Change::former_values(document, SOUNDS.table)
+            .filter_map(|value| read_sound(as_text(&value)?))
     }
 
     /// True if a value from a backup is valid for this key of the timetable's tables.

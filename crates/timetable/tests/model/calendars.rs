@@ -173,7 +173,8 @@ fn choices_are_remembered_at_other_nodes_and_in_backups_until_they_are_forgotten
         &["A Day=a", "B Day=b", "Trip=ignore", "Tirp=short"],
     );
     assert_says(&first.warnings, &["no event", "\"Tirp\""]);
-    let backup = lanradio_core::site::backup(&site.document);
+    let mut backup = Timetable::backup(&site.document);
+    backup.retain(|(key, _)| key.table != "settings");
     assert!(
         backup
             .iter()

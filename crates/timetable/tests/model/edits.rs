@@ -168,10 +168,9 @@ fn since_changes_only_when_the_effect_of_a_rule_changes() {
         ..old.clone()
     }))
     .unwrap();
-    site.edit(Edit::RenameRoom("hall".into(), "Gym".into()))
-        .unwrap();
+
     let new = &site.table().rules[0];
-    assert_eq!((new.since, &new.rooms[..]), (old.since, &old.rooms[1..]));
+    assert_eq!((new.since, &*new.label), (old.since, "First"));
     site.edit(Edit::EnableRules(vec![old.id], false)).unwrap();
     assert_eq!(site.table().rules[0].since, site.now);
     assert!(
@@ -397,7 +396,8 @@ fn backup_restores_everything_but_the_alarm() {
     })))
     .unwrap();
     assert_ne!(Timetable::digest(&site.document), digest);
-    let backup = lanradio_core::site::backup(&site.document);
+    let mut backup = Timetable::backup(&site.document);
+    backup.retain(|(key, _)| key.table != "settings");
     assert!(
         backup
             .iter()

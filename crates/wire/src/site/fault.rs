@@ -125,6 +125,10 @@ pub enum Cause {
     /// It hears a computer with a newer protocol. The subject is that computer's address.
     #[n(33)]
     NewerProtocol,
+    /// It has lately given up its site for this one. The subject is the name of the backup's file.
+    #[n(34)]
+    SiteGivenUp,
+
     /// A cause that only a later release knows. It is never sent.
     #[n(255)]
     Unknown,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// A site's id, and the facts that decide which of two sites prevails when they meet. All nodes with one id converge on the same values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 pub struct Identity {
-    /// Chosen by the site's first resident.
+    /// Chosen by the first node that has stored the site.
     #[n(0)]
     pub id: u64,
     /// The most residents that have been running at once.

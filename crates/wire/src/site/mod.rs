@@ -86,7 +86,14 @@ pub enum Body {
     },
     /// Fields to merge.
     #[n(4)]
-    Fields(#[n(0)] Vec<(Key, Field)>),
+    Fields {
+        /// The fields.
+        #[n(0)]
+        fields: Vec<(Key, Field)>,
+        /// The id of the sender's [`Identity`], if it has one. A node with another id ignores the fields.
+        #[n(1)]
+        site: Option<u64>,
+    },
     /// Agreement on what to resume after a power cut.
     #[n(5)]
     Resume(#[n(0)] resume::Message),
@@ -143,7 +150,7 @@ pub enum Route {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Storage {
-    /// The node is not resident, or its disk is failing.
+    /// The node does not store the document, or its disk is failing.
     #[n(0)]
     None,
     /// The latest changes are being written.
@@ -193,7 +200,7 @@ impl Packet {
             Body::Beacon(beacon) => beacon.presence.is_valid(),
             Body::Goodbye => true,
             Body::Summary { sums, .. } => sums.len() == BUCKETS,
-            Body::Fields(fields) => fields.iter().all(|(key, field)| field.fits(key)),
+            Body::Fields { fields, .. } => fields.iter().all(|(key, field)| field.fits(key)),
             Body::Resume(message) => message.is_valid(),
             Body::Clip(message) => message.is_valid(),
             Body::Time(message) => message.is_valid(),
@@ -233,7 +240,10 @@ mod tests {
             },
             value: Some(Value::Text(text.into())),
         };
-        Body::Fields(vec![(Key::new("t", row, "f"), field)])
+        Body::Fields {
+            fields: vec![(Key::new("t", row, "f"), field)],
+            site: Some(u64::MAX),
+        }
     }
 
     #[test]
@@ -262,7 +272,10 @@ mod tests {
         assert_eq!(parse_body(&(2, "reason", [1, 2])), Ok(Body::Goodbye));
         let key = ("t", "r", "f", "later");
         let later = ((1, 7, "later"), (2, "ü", "later"), [[1], [2]]);
-        assert_eq!(parse_body(&(4, [(key, later)], true)), Ok(field("r", "ü")));
+        assert_eq!(
+            parse_body(&(4, [(key, later)], u64::MAX, true)),
+            Ok(field("r", "ü"))
+        );
         let cancel = Body::Clip(clip::Message::Cancel {
             number: 9,
             only: None,
@@ -300,7 +313,9 @@ mod tests {
             faults,
             settings: Vec::new(),
             last_setting: 7,
+            has_saved: false,
             rooms_digest: None,
+            left: None,
         }
     }
 
@@ -367,6 +382,7 @@ mod tests {
                 identity: Some(identity),
                 settings: vec![setting(Value::Text("x".repeat(bytes - 8)))],
                 rooms_digest: Some(u64::MAX),
+                left: Some(u64::MAX),
                 ..presence(&name, vec![longest.clone(); MAX_FAULTS])
             };
             beacon(presence).to_bytes()
@@ -382,7 +398,7 @@ mod tests {
     #[test]
     fn fault_of_a_later_release_is_kept_as_unknown() {
         let mut bytes = beacon(presence("9", vec![fault(Cause::NoDevice, "")])).to_bytes();
-        let cause_at = bytes.len() - 5;
+        let cause_at = bytes.len() - 6;
         bytes.splice(cause_at..=cause_at, [0x18, 99]);
         let expected = presence("9", vec![fault(Cause::Unknown, "")]);
         assert_eq!(Packet::parse(&bytes), Ok(beacon(expected)));

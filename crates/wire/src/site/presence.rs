@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use minicbor::{Decode, Encode};
+use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 use serde::{Deserialize, Serialize};
 
 use super::time::ClockOffer;
@@ -53,7 +53,7 @@ pub struct Presence {
     /// Its version of lanradio.
     #[n(10)]
     pub version: String,
-    /// The site that it belongs to; `None` until the node has met a resident.
+    /// The site that it belongs to; `None` until the node has met one that stores a site.
     #[n(11)]
     pub identity: Option<Identity>,
     /// What is wrong at the node.
@@ -65,9 +65,15 @@ pub struct Presence {
     /// The highest number of a setting that its release has.
     #[n(14)]
     pub last_setting: u8,
-    /// The digest of the rooms that it knows. Only an answer to a query has one.
+    /// Its site has rules, playlists or radios.
     #[n(15)]
+    pub has_saved: bool,
+    /// The digest of the rooms that it knows. Only an answer to a query has one.
+    #[n(16)]
     pub rooms_digest: Option<u64>,
+    /// The id of the site that a user has just told it to leave. The other nodes of that site follow it.
+    #[n(17)]
+    pub left: Option<u64>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.
@@ -130,19 +136,16 @@ pub struct Speaker {
 }
 
 /// The settings of a speaker that the site cannot change.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+/// Every beacon has them, so they are sent as the bits of one number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fixed {
     /// The name is fixed by `--name`.
-    #[n(0)]
     pub name: bool,
     /// The station is fixed by `--station` or `--group`, or because the node is a sender.
-    #[n(1)]
     pub station: bool,
     /// The delay is fixed by `--delay`.
-    #[n(2)]
     pub delay: bool,
     /// The channel is fixed by `--channel`.
-    #[n(3)]
     pub channel: bool,
 }
 
@@ -192,6 +195,33 @@ impl Presence {
             && self.faults.len() <= MAX_FAULTS
             && self.faults.iter().all(|fault| is_name(&fault.subject))
             && cbor::encode(&self.settings, Vec::new()).len() <= MAX_SETTINGS_BYTES
+    }
+}
+
+impl<C> Encode<C> for Fixed {
+    fn encode<W: encode::Write>(
+        &self,
+        out: &mut Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        let flags = [self.channel, self.delay, self.station, self.name];
+        out.u8(flags
+            .into_iter()
+            .fold(0, |bits, flag| bits << 1 | u8::from(flag)))?
+            .ok()
+    }
+}
+
+impl<C> Decode<'_, C> for Fixed {
+    fn decode(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Fixed, decode::Error> {
+        let bits = decoder.u64()?;
+        let [name, station, delay, channel] = [0, 1, 2, 3].map(|bit| bits >> bit & 1 == 1);
+        Ok(Fixed {
+            name,
+            station,
+            delay,
+            channel,
+        })
     }
 }
 

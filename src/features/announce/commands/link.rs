@@ -28,7 +28,7 @@ impl<'a> Link<'a> {
         let config = Config {
             version: crate::base::version::VERSION,
             process: transport.node,
-            is_resident: false,
+            residence: lanradio_core::site::Residence::Diskless,
             flags: Flags {
                 host: transport.name.clone(),
                 ..Flags::default()

@@ -74,14 +74,19 @@ impl Command for AddToPlaylist {
     }
 }
 
-/// Remove a song from a playlist.
+/// Remove songs from a playlist.
+///
+/// Give `position` or `positions`.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct RemoveFromPlaylist {
     /// The playlist's name.
     pub(crate) name: String,
     /// A song's position in the playlist, counted from 0.
-    pub(crate) position: usize,
+    pub(crate) position: Option<usize>,
+    /// The positions of several songs, which are removed in one change.
+    #[serde(default)]
+    pub(crate) positions: Vec<usize>,
 }
 
 impl Command for RemoveFromPlaylist {
@@ -91,7 +96,11 @@ impl Command for RemoveFromPlaylist {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
-        edit(&cx, SavedEdit::RemoveFromPlaylist(self.name, self.position)).await
+        let positions = Vec::from_iter(self.position.into_iter().chain(self.positions));
+        if positions.is_empty() {
+            return Err(invalid("give the position of a song, counted from 0"));
+        }
+        edit(&cx, SavedEdit::RemoveFromPlaylist(self.name, positions)).await
     }
 }
 
@@ -164,7 +173,7 @@ impl Command for DeletePlaylist {
 pub(crate) struct SaveRadio {
     /// The radio's name.
     pub(crate) name: String,
-    /// Its address on the internet.
+    /// Its address on the internet. One with a login needs a passphrase. The address that the list shows keeps its login.
     pub(crate) address: String,
 }
 

@@ -122,7 +122,7 @@ async fn radios(client: RouteClient) -> HttpResult {
     let saved = client.call(GetSaved).await?;
     let is_staff = client.is_staff().await?;
     let all = saved.radios.iter().map(|radio| Radio {
-        address: is_staff.then(|| radio.address.clone()),
+        address: is_staff.then(|| radio.listed_address()),
         name: radio.name.clone(),
     });
     Ok(json(&Radios {

@@ -9,7 +9,9 @@ use serde_json::json;
 
 use super::commands::table::table;
 use super::report::Report;
+use super::request::Undone;
 use super::routes::SITE;
+use super::routes::history::{JoinOtherSite, UndoSiteChange};
 use super::routes::room_settings::SetRoomSetting;
 use super::routes::rooms::Tune;
 use super::settings::to_text;
@@ -21,7 +23,7 @@ use crate::base::error::AppError;
 use crate::network::client::ClientError;
 use crate::network::client::CommandClient;
 use confirmation::Confirm;
-use lanradio_core::site::OFF;
+use lanradio_core::site::{ChangeId, OFF};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
 
@@ -168,6 +170,35 @@ pub(crate) fn set(
     Ok(())
 }
 
+/// Takes back a change, and says which.
+///
+/// # Errors
+/// As for [`edit`].
+pub(crate) fn undo(
+    client: &mut CommandClient<'_>,
+    change: Option<ChangeId>,
+) -> Result<(), AppError> {
+    let Undone { done, undone } = client.command(&UndoSiteChange { change })?;
+    client.note(&format!("took back the change that {undone}"));
+    if let Some(id) = done.change() {
+        client.note(&format!("to make it again, run lanradio site undo {id}"));
+    }
+    Ok(())
+}
+
+/// Makes this computer give up its site for the other one on its network.
+///
+/// # Errors
+/// If no node is running on this computer, or there is no other site.
+pub(crate) fn join(client: &mut CommandClient<'_>) -> Result<(), AppError> {
+    if !client.keep_to_own_computer() {
+        return Err(AppError::Refused("lanradio is not running on this computer; run this command on the one that is to give up its site".into()));
+    }
+    let backup = client.command(&JoinOtherSite {})?.backup;
+    client.note(&format!("this computer has joined the other site; any rules and settings that it had are in backups/{backup} in its state directory"));
+    Ok(())
+}
+
 /// The site as a running node sees it; `None` if there is none.
 ///
 /// # Errors
@@ -184,10 +215,12 @@ pub(crate) fn try_fetch(client: &mut CommandClient<'_>) -> Option<Report> {
     client.call(SITE.within(Timeout::Optional), &()).ok()
 }
 
-/// Warns if no computer has stored an edit on its disk.
-pub(crate) fn warn_unless_stored(is_stored: bool, console: &mut dyn Console) {
-    if !is_stored {
-        console.warn("no resident computer has stored the site, so it lasts only while lanradio is running somewhere (see --resident)");
+/// Says so if a command has replaced something saved, which is called `what`.
+pub(crate) fn note_replacement(has_replaced: bool, what: &str, client: &mut CommandClient<'_>) {
+    if has_replaced {
+        client.note(&format!(
+            "this has replaced {what}; lanradio site undo takes that back"
+        ));
     }
 }
 

@@ -1,6 +1,7 @@
 //! The routes of the site.
 
 pub(crate) mod devices;
+pub(crate) mod history;
 pub(crate) mod options;
 pub(crate) mod room_settings;
 pub(crate) mod rooms;
@@ -40,11 +41,19 @@ struct Problems {
 
 /// The routes that show and edit the site.
 pub(crate) fn routes() -> Router {
-    router([rooms::table(), room_settings::table(), options::table()].concat())
-        .route("/api/v1/me", get(me))
-        .route(&SITE.path, get(show))
-        .route(&PROBLEMS.path, get(problems))
-        .route(&DEVICES.path, get(devices::list))
+    router(
+        [
+            rooms::table(),
+            room_settings::table(),
+            options::table(),
+            history::table(),
+        ]
+        .concat(),
+    )
+    .route("/api/v1/me", get(me))
+    .route(&SITE.path, get(show))
+    .route(&PROBLEMS.path, get(problems))
+    .route(&DEVICES.path, get(devices::list))
 }
 
 /// Adds the routes to the OpenAPI description.
@@ -56,7 +65,7 @@ pub(crate) fn describe(api: &mut Description) {
     api.endpoint(&PROBLEMS, "What is wrong in the site");
     api.endpoint(&DEVICES, "The sound devices of a speaker's computer")
         .request::<crate::features::site::request::GetDevices>();
-    api.commands([rooms::table(), options::table()].concat());
+    api.commands([rooms::table(), options::table(), history::table()].concat());
     room_settings::describe(api);
 }
 

@@ -54,7 +54,7 @@ impl Command for NameSite {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct SetMaxVolume {
-    /// The limit for all rooms, from 0 to 200. Without it, there is no limit.
+    /// The limit for all rooms, from 0 to 200. It is 100 at first. Without it, the limit is lifted.
     #[cfg_attr(test, schemars(range(max = lanradio_wire::room::MAX_VOLUME)))]
     pub(crate) percent: Option<u16>,
 }

@@ -122,7 +122,7 @@ fn advice(site: &Site, member: &Member) -> Option<String> {
             "another program is sending to this group, but lanradio cannot play it: the stream must be Opus \
              over RTP with a payload type from 96 to 127 ({foreign} packets so far)"
         ))
-    } else if site.neighbours().next().is_none() {
+    } else if site.all_neighbours().next().is_none() {
         Some(format!(
             "still nothing on air on {} (group {}), and no other computer is in sight; bells and announcements work without a \
              station. If lanradio runs elsewhere, check that it is on the same network. {COMMON_CAUSES}",
@@ -136,7 +136,7 @@ fn advice(site: &Site, member: &Member) -> Option<String> {
 
 /// The names of the other running rooms as a phrase, if there are any.
 fn other_rooms(site: &Site) -> Option<String> {
-    let nodes = site.neighbours().map(|node| &node.presence);
+    let nodes = site.all_neighbours().map(|node| &node.presence);
     let rooms = nodes.filter(|node| node.speaker.is_some());
     let names: BTreeSet<_> = rooms.map(|room| room.name.as_str()).collect();
     let mut parts: Vec<_> = names

@@ -8,6 +8,7 @@ use jiff::civil::Date;
 use super::requests::{edit, refusal, report};
 use super::tables;
 use crate::base::error::AppError;
+use crate::features::site::commands::note_replacement;
 use crate::features::timetable::routes::commands::{AssignDays, Silence, UnassignDays, Words};
 use crate::network::client::CommandClient;
 use lanradio_timetable::{Days, Refusal, parse_date};
@@ -46,8 +47,9 @@ pub(super) fn assign(
         days: Words::Many(days),
         label,
     };
-    edit(client, &command)?;
+    let done = edit(client, &command)?;
     client.note(&note);
+    note_replacement(done.replaced, "the type that they had", client);
     Ok(())
 }
 

@@ -36,10 +36,10 @@ pub(super) fn report(client: &mut CommandClient<'_>) -> Result<Report, AppError>
 pub(super) fn edit(
     client: &mut CommandClient<'_>,
     command: &impl Command<Response = Done>,
-) -> Result<(), AppError> {
+) -> Result<Done, AppError> {
     let done = client.command(command)?;
     warn_of_edit(client, &done);
-    Ok(())
+    Ok(done)
 }
 
 /// Stores the sound in `file`, and returns the name that it got.

@@ -127,6 +127,8 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
         done: true,
         applied: confirmed.confirmation.is_applied,
         stored: confirmed.confirmation.is_stored,
+        change: confirmed.confirmation.change,
+        replaced: confirmed.confirmation.has_replaced,
         warnings: edited.warnings.clone(),
         rules: edited.rules.iter().map(ToString::to_string).collect(),
         added: edited.added,
@@ -135,9 +137,7 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
         zone: table.zone_name.clone(),
         ..Done::default()
     };
-    let unstored = (!done.stored).then(|| {
-        "no resident computer stores the timetable, so it lasts only while lanradio is running somewhere; start one with --resident".into()
-    });
+
     match concern {
         Concern::Rules => {
             done.next = Event::next(situation, is_edited);
@@ -153,14 +153,13 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
             let conditions = problems::of_rules(situation, &rules);
             done.warnings
                 .extend(conditions.iter().map(Condition::warning));
-            done.warnings
-                .extend([never, unstored, open].into_iter().flatten());
+            done.warnings.extend([never, open].into_iter().flatten());
         }
         Concern::Days(day_type) => {
             let silent = day_type
                 .as_ref()
                 .and_then(|name| warnings::of_day_type(table, name));
-            done.warnings.extend(silent.into_iter().chain(unstored));
+            done.warnings.extend(silent);
         }
         Concern::Alarm => done.warnings.extend(problems::of_alarm(&situation.view)),
         Concern::Nothing => {}

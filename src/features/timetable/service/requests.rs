@@ -19,11 +19,12 @@ use crate::features::timetable::request::{
 use crate::features::timetable::situation::{Confirmed, Edited};
 use crate::features::timetable::warnings;
 use crate::reporting::monitor::problem::Condition;
-use crate::reporting::notice::Notice;
-use lanradio_core::site::{self, Confirmation};
+
+use lanradio_core::site::{self, Changes, Confirmation};
+use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::states::Source;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, alarm};
-use lanradio_wire::directory::is_same_name;
+
 use lanradio_wire::time::Instant;
 
 /// How long a request waits for a node that has just started to learn the site's time and rules.
@@ -82,15 +83,14 @@ impl TimetableService {
         }
     }
 
-    /// Updates the rules that name a room, after it has been renamed.
-    pub(crate) fn handle_renamed(&mut self, old: String, new: String, cx: &mut Context<'_>) {
-        let mut addressed = self.table.rules.iter().flat_map(|rule| &rule.rooms);
-        if addressed.any(|room| is_same_name(room, &old))
-            && let Err(error) = self.edit(Edit::RenameRoom(old, new), cx)
-        {
-            let text = format!("the timetable still has the room's old name: {error}");
-            self.outputs.push_back(Notice::Warning(text).into());
-        }
+    /// Refuses the edit that has waited under `ticket`, if it is one of this service.
+    pub(crate) fn handle_refusal(&mut self, ticket: u64, error: &RequestError) {
+        self.edits.refuse(ticket, error);
+    }
+
+    /// Each of the timetable's sounds, with this node's copy if it has one.
+    pub(crate) fn recordings(&self) -> Vec<(String, Option<Recording>)> {
+        self.sounds.recordings(&self.table)
     }
 
     pub(super) fn serve_early_requests(&mut self, cx: &mut Context<'_>) {
@@ -110,7 +110,8 @@ impl TimetableService {
 
     /// Makes an edit for which no client waits, and renews the snapshot.
     pub(super) fn edit(&mut self, edit: Edit, cx: &mut Context<'_>) -> Result<(), RequestError> {
-        let edit = site::Edit::Write(self.effect_of(edit, cx)?.changes);
+        let effect = self.effect_of(edit, cx)?;
+        let edit = site_edit(effect.changes, effect.what);
         cx.site.handle_edit(NO_TICKET, edit, cx.now())?;
         self.read_table(cx.site);
         Ok(())
@@ -152,9 +153,7 @@ impl TimetableService {
             TimetableCall::MayAddSound(call) => call.respond(|_| self.uploads.check_room()),
             TimetableCall::AddSound(call) => self.uploads.handle_call(call, &self.sounds),
             TimetableCall::GetSound(call) => call.respond(|GetSound(id)| self.sounds.file(id)),
-            TimetableCall::GetRecordings(call) => {
-                call.respond(|_| Ok(self.sounds.recordings(&self.table)))
-            }
+            TimetableCall::GetRecordings(call) => call.respond(|_| Ok(self.recordings())),
             TimetableCall::RestoreSounds(Call { request, reply }) => {
                 for recording in &request.0 {
                     self.sounds.handle_recording(
@@ -165,7 +164,7 @@ impl TimetableService {
                         &mut self.outputs,
                     );
                 }
-                self.uploads.answer_when_safe(reply, now);
+                self.uploads.answer_when_safe(reply, None, now);
             }
         }
     }
@@ -228,7 +227,7 @@ impl TimetableService {
                 .chain(effect.warnings)
                 .collect(),
         };
-        Ok((site::Edit::Write(effect.changes), edited))
+        Ok((site_edit(effect.changes, effect.what), edited))
     }
 
     /// Computes an edit's effect, and writes the defaults that it depends on.
@@ -304,5 +303,13 @@ impl TimetableService {
     pub(super) fn trusted_time(&self, now: Instant) -> Option<Timestamp> {
         let time = self.clock.time().filter(|time| time.is_trusted());
         time.map(|time| time.at(now))
+    }
+}
+
+/// The site's edit for changes of the timetable. Those of the alarm have no description, because they are neither undone nor wait for a disk.
+fn site_edit(changes: Changes, what: Option<String>) -> site::Edit {
+    match what {
+        Some(what) => site::Edit::Timetable(changes, what),
+        None => site::Edit::Write(changes),
     }
 }

@@ -81,7 +81,7 @@ impl States {
     ) {
         let now = cx.now();
         self.due_at = None;
-        let is_ready = cx.site.is_settled(now) && !cx.is_moving;
+        let is_ready = cx.site.is_settled(now) && !cx.is_moving && !cx.site.is_newcomer();
         let Some(time) = time.filter(|time| is_ready && time.is_trusted()) else {
             return;
         };

@@ -18,6 +18,7 @@ use crate::base::error::AppError;
 use crate::base::storage::Storage;
 use crate::features::library::link::LibraryLink;
 use crate::features::library::service::SiteLibrary;
+use crate::features::site::keeping::SiteDisk;
 use crate::features::station::member::Member;
 use crate::features::station::participant::{Participant, Role, Sources};
 use crate::network::http_client::{Fetched, Job};
@@ -31,6 +32,7 @@ use crate::runtime::tests::disk::Frame;
 use crate::runtime::tests::storage::Controller;
 use crate::server::backend::Backend;
 use crate::server::web::service::HttpService;
+use lanradio_core::site::Residence;
 use lanradio_core::site::room_settings::RoomValues;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
@@ -93,7 +95,7 @@ struct Process {
     http: HttpService,
     requests: Receiver<Envelope>,
     inputs: VecDeque<Input>,
-    disk: Option<Controller>,
+    disk: Controller,
 }
 
 /// What another thread would pass to the node.
@@ -117,10 +119,16 @@ impl Host {
         let config = flags.node_config(listens);
         let played = Rc::default();
         let seed = system.random().unwrap();
-        let disk = flags
+        let disk = Controller::new(
+            flags.card.clone().unwrap_or_default(),
+            Rc::clone(&system.ether),
+            seed,
+        );
+        let storage = Storage::new(disk.clone());
+        let residence = flags
             .card
-            .clone()
-            .map(|card| Controller::new(card, Rc::clone(&system.ether), seed));
+            .as_ref()
+            .map_or(Residence::WithoutFile, |_| Residence::Resident);
         let servers = ServerState {
             api_port: if flags.hides_api { 0 } else { addr.port() },
             page: addr,
@@ -138,7 +146,8 @@ impl Host {
             hardware_addresses: vec![std::array::from_fn(|at| (hardware << 8).to_le_bytes()[at])],
             speaker: listens
                 .then(|| Box::new(RecordingSpeaker(Rc::clone(&played))) as Box<dyn Speaker>),
-            storage: disk.clone().map(Storage::new),
+            storage: flags.card.as_ref().map(|_| storage.clone()),
+            site_disk: Some(SiteDisk { storage, residence }),
             library: LibraryLink::to(backend.library.clone()),
             sound_encoder: Box::new(SilentSounds::new()),
             servers: servers.clone(),
@@ -279,20 +288,20 @@ impl Host {
         if process.has_input() {
             return Some(Instant::default());
         }
-        let disk = process.disk.as_ref().and_then(Controller::poll_timeout);
+        let disk = process.disk.poll_timeout();
         Some(disk.map_or(self.due_at, |at| at.min(self.due_at)))
     }
 
     pub(super) fn cut_power(&mut self) {
-        if let Some(disk) = self.process.take().and_then(|process| process.disk) {
-            disk.cut_power();
+        if let Some(process) = self.process.take() {
+            process.disk.cut_power();
         }
     }
 
     /// One turn, in the order that [`Services`] prescribes.
     pub(super) fn turn(&mut self) {
         let mut process = self.process.take().unwrap();
-        let has_written = process.disk.as_ref().is_some_and(Controller::run_due_jobs);
+        let has_written = process.disk.run_due_jobs();
         let is_woken = has_written || self.is_stopping || process.has_input();
         let services = &mut process.services;
         services.transport.has_news = is_woken;

@@ -51,7 +51,10 @@ pub(super) async fn resolve(
     match &add.source {
         Source::Uri(uri) | Source::One(uri) if is_address(uri) => {
             let (address, _) = radio_of(uri);
-            let radio = saved.radios.iter().find(|radio| radio.address == address);
+            let radio = saved
+                .radios
+                .iter()
+                .find(|radio| radio.address == address || radio.listed_address() == address);
             let choice = radio.map_or_else(
                 || Choice::Address(address.into()),
                 |radio| Choice::Radio(radio.name.clone()),

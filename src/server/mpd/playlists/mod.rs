@@ -13,7 +13,7 @@ use lanradio_core::site::{Saved, SavedEdit};
 /// The playlist in which Cantata keeps its radios. Their URIs are `ADDRESS#NAME`.
 pub(super) const RADIOS: &str = "[Radio Streams]";
 
-/// The names of the playlists. Only staff see the radios, because an address may contain a password.
+/// The names of the playlists. Only staff see the radios, because an address may contain a token.
 pub(super) fn names<'a>(
     catalog: &Catalog,
     saved: &Saved,
@@ -50,7 +50,7 @@ pub(super) fn contents<'a>(
         for radio in &saved.radios {
             lines.put(
                 "file",
-                OneLine(&format!("{}#{}", radio.address, radio.name)),
+                OneLine(&format!("{}#{}", radio.listed_address(), radio.name)),
             );
             if tags.is_some() {
                 lines.put("Name", OneLine(&radio.name));
@@ -128,8 +128,8 @@ pub(super) fn edits(
         Stored::Remove(name, range) => {
             let songs = songs(name)?;
             check_position(range.start, songs.len())?;
-            let rest = songs.get(range.end..).unwrap_or_default();
-            SavedEdit::SavePlaylist(name.clone(), [&songs[..range.start], rest].concat())
+            let positions = range.start..range.end.min(songs.len());
+            SavedEdit::RemoveFromPlaylist(name.clone(), positions.collect())
         }
         Stored::Move(name, from, to) => {
             check_position(*from.max(to), songs(name)?.len())?;
@@ -153,15 +153,8 @@ pub(super) fn addition(
             "{RADIOS} takes only addresses; choose another playlist"
         ))),
         None => Ok(SavedEdit::AddToPlaylist(name.into(), added)),
-        Some(Place::At(at)) => {
-            let (before, after) = songs
-                .split_at_checked(at)
-                .ok_or_else(|| no_position(at, songs.len()))?;
-            Ok(SavedEdit::SavePlaylist(
-                name.into(),
-                [before, &added, after].concat(),
-            ))
-        }
+        Some(Place::At(at)) if at > songs.len() => Err(no_position(at, songs.len())),
+        Some(Place::At(at)) => Ok(SavedEdit::InsertIntoPlaylist(name.into(), at, added)),
         Some(_) => Err(Ack::argument(
             "a playlist has no current song; give the position without a sign",
         )),

@@ -44,7 +44,7 @@ fn only_staff_see_the_radios() {
     };
     assert_eq!(
         radios(true).unwrap(),
-        "file: http://me:secret@radio.test/fip#FIP\nName: FIP\n"
+        "file: http://radio.test/fip#FIP\nName: FIP\n"
     );
     assert_eq!(radios(false), Err(AckCode::NotThere));
     for is_staff in [true, false] {
@@ -68,8 +68,14 @@ fn commands_become_edits_of_the_site() {
     for (line, expected) in [
         ("save New", save("New", &[3])),
         ("playlistclear Mix", save("Mix", &[])),
-        ("playlistdelete Mix 1", save("Mix", &[3, 1, 3])),
-        ("playlistdelete Mix 2:", save("Mix", &[3, 99])),
+        (
+            "playlistdelete Mix 1",
+            Ok(SavedEdit::RemoveFromPlaylist("Mix".into(), vec![1])),
+        ),
+        (
+            "playlistdelete Mix 2:",
+            Ok(SavedEdit::RemoveFromPlaylist("Mix".into(), vec![2, 3])),
+        ),
         (
             "playlistmove Mix 0 3",
             Ok(SavedEdit::MoveInPlaylist("Mix".into(), 0, 3)),
@@ -107,7 +113,10 @@ fn commands_become_edits_of_the_site() {
         )
         .map_err(|ack| ack.code)
     };
-    assert_eq!(added(1), save("Mix", &[3, 5, 99, 1, 3]));
+    assert_eq!(
+        added(1),
+        Ok(SavedEdit::InsertIntoPlaylist("Mix".into(), 1, vec![5]))
+    );
     assert_eq!(added(5), Err(AckCode::Argument));
 }
 

@@ -25,6 +25,10 @@ pub(super) const REQUESTS: List = &[
         "they change nothing",
     ),
     ("site/import", "it is the restore itself"),
+    (
+        "site/undo site/join",
+        "they only bring back or give up what the others store",
+    ),
 ];
 
 /// Fields and parameters that the furnishing does not send, as `PATH?NAME`.
@@ -35,6 +39,14 @@ pub(super) const INPUTS: List = &[
         "they are for previews",
     ),
     ("schedule/import?ignore_unknown", "it only skips columns"),
+    (
+        "playlists/remove?positions",
+        "it stores what position stores",
+    ),
+    (
+        "site/export?sealed",
+        "it is how the command fetches the backup",
+    ),
     ("enqueue?*", "the queue is not backed up"),
     (
         "playlists/*?album playlists/*?artist playlists/*?find playlists/*?folder playlists/*?genre playlists/*?queue playlists/*?songs playlists/*?station playlists/*?year",
@@ -122,12 +134,17 @@ pub(super) const COLUMNS: List = &[
     ("queues.* stops.*", "the queue is not backed up"),
     ("alarm.*", "a restore must neither start nor end an alarm"),
     (
-        "playlists.version playlists.a playlists.a0 playlists.b playlists.b0",
+        "playlists.saved playlists.known_as playlists.s*.* playlists.n*.*",
         "they hold the ids of songs, which change; the songs are compared in the API",
     ),
     (
         "speakers.last_station speakers.weight speakers.volume_for renamed.*",
         "they are bookkeeping for the edits that wrote them",
+    ),
+    ("history.*", "a backup is no way back to earlier states"),
+    (
+        "renames.* rules.when rules.do rules.where rules.label rules.enabled",
+        "a backup has the rules as they are now; they are compared in the API",
     ),
     ("speakers.device", "a new computer has other sound devices"),
 ];

@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Editor;
+use super::{Context, Editor};
 use crate::site::document::{self, Document, ESSENTIAL, TIMETABLE_TABLES};
 use crate::site::origins::{self, ADDRESSES};
 use crate::site::refusal::Refusal;
 use crate::site::saved::{self, Saved};
 use crate::site::schema::{self, Row, temporary_moves, text};
-use lanradio_wire::site::{Identity, Key, Value};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Key, Value};
 
 /// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
-/// Nothing temporary does, so a room that is away is stored with its home.
+/// Nothing temporary does, so a room that is away is stored with its home. The radios' addresses stay sealed.
 pub fn backup(document: &Document) -> Vec<(Key, Value)> {
     let residents: BTreeSet<_> = Row::residents(document)
         .map(|row| row.id().to_string())
@@ -22,8 +23,15 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
                 && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
         }
         schema::STATIONS => schema::is_listed_for_good(document, &key.row),
+        document::RULES => key.column == "rule",
         table => document::is_kept(table),
     };
+    // A backup without a limit is from before there was a default.
+    let limit = Key::new(schema::SETTINGS, schema::SITE, schema::MAX);
+    let default_limit = document
+        .value(&limit)
+        .is_none()
+        .then(|| (limit, schema::number(schema::DEFAULT_MAX_VOLUME)));
     let homes: BTreeMap<_, _> = temporary_moves(document)
         .map(|away| (away.key, text(&away.way_back.home)))
         .collect();
@@ -34,22 +42,36 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
             let value = homes.get(key).or(field.value.as_ref())?;
             Some((key.clone(), value.clone()))
         })
-        .chain(Saved::of(document).backup())
+        .chain(default_limit)
+        .chain(Saved::of(document, None).backup())
         .collect()
+}
+
+/// A document with the speakers and the settings of a backup.
+pub(super) fn document_of(values: &[(Key, Value)]) -> Document {
+    let rows = values
+        .iter()
+        .filter(|(key, _)| ESSENTIAL.contains(&key.table.as_str()));
+    let rows = rows.map(|(key, value)| (key.clone(), Some(value.clone())));
+    let mut document = Document::default();
+    for (key, field) in document.assumptions(rows.collect(), NodeId(0)) {
+        document.merge(&key, &field);
+    }
+    document
 }
 
 impl Editor<'_> {
     pub(super) fn import(
         &mut self,
         mut values: Vec<(Key, Value)>,
-        site: Option<Identity>,
+        cx: &Context<'_>,
     ) -> Result<(), Refusal> {
         // A backup from release 0.1.2 has these even when they no longer count, and a new stamp would revive them.
         values.retain(|(key, _)| !schema::depends_on_stamp(key));
         let addresses: Vec<_> = values
             .extract_if(.., |(key, _)| key.table == ADDRESSES)
             .collect();
-        let (saved, values): (Vec<_>, Vec<_>) =
+        let (saved, mut values): (Vec<_>, Vec<_>) =
             values.into_iter().partition(|(key, _)| Saved::has_key(key));
         let is_invalid = |(key, value): &&(Key, Value)| {
             let table = key.table.as_str();
@@ -58,6 +80,12 @@ impl Editor<'_> {
         };
         if let Some((key, _)) = values.iter().find(is_invalid) {
             return Err(Refusal::invalid_backup(key));
+        }
+        let limit = Key::new(schema::SETTINGS, schema::SITE, schema::MAX);
+        let mut backed_up = document_of(&values);
+        if backed_up.value(&limit).is_none() {
+            schema::keep_loud_rooms(&mut backed_up);
+            values.extend(backed_up.value(&limit).cloned().map(|value| (limit, value)));
         }
         let keys: BTreeSet<&Key> = values.iter().map(|(key, _)| key).collect();
         let mut rows: BTreeSet<_> = keys
@@ -78,14 +106,14 @@ impl Editor<'_> {
                 .map(|(key, value)| (key, Some(value))),
         );
         self.succeed_backup(&values);
-        if let Some(site) = site {
+        if let Some(site) = cx.site {
             self.effect
                 .changes
                 .extend(origins::import(&addresses, site)?);
         }
         self.effect
             .changes
-            .extend(saved::import(&saved, self.document)?);
+            .extend(saved::import(&saved, self.document, cx.keys, cx.seed)?);
         self.target_all();
         Ok(())
     }

@@ -6,12 +6,14 @@ mod tuning;
 
 use std::collections::BTreeSet;
 
-use super::document::{Changes, Document};
+use super::document::{Changes, Document, RULES};
 use super::guests::GuestMode;
+use super::history::{Change, ChangeId};
 use super::networks::{self, Network};
 use super::refusal::Refusal;
+use super::renames::{self, Renames};
 use super::room_settings::RoomSetting;
-use super::saved::{self, SavedEdit};
+use super::saved::SavedEdit;
 use super::schema::{self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
 use super::view::{Kind, SpeakerView, View};
 use super::visitors::Vacancies;
@@ -19,6 +21,7 @@ use crate::station::room::{self, balance::Weights};
 pub use backups::backup;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
+use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
 use lanradio_wire::site::{Identity, Key, Value};
 pub(super) use succession::on_arrival;
@@ -47,7 +50,7 @@ pub enum Edit {
     RemoveStation(String),
     /// Names the site.
     SiteName(Option<String>),
-    /// Limits the volume of all rooms that have no limit of their own.
+    /// Limits the volume of all rooms that have no limit of their own, or lifts the limit.
     MaxVolume(Option<u16>),
     /// Chooses what clients that are not staff may do.
     Guests(GuestMode),
@@ -59,8 +62,12 @@ pub enum Edit {
     Unicast(bool),
     /// Changes a playlist or a radio.
     Saved(SavedEdit),
-    /// Writes fields that another part of the program has checked, and that concern all rooms.
+    /// Writes fields that are nothing saved and concern all rooms, such as the alarm's. Another part of the program has checked them.
     Write(Changes),
+    /// Writes checked fields of the timetable. The text says what that does, in the past tense.
+    Timetable(Changes, String),
+    /// Takes a change back.
+    Undo(ChangeId),
     /// Restores the rows of a backup. Other rows stay. The caller has checked the values of the timetable.
     Import(Vec<(Key, Value)>),
 }
@@ -73,6 +80,47 @@ pub(super) struct Effect {
     pub(super) outdated: Vec<Key>,
     /// The running processes that must apply the edit.
     pub(super) targets: BTreeSet<NodeId>,
+    /// What it does, in the past tense; `None` unless it changes something saved.
+    pub(super) what: Option<String>,
+    /// The change that it takes back.
+    pub(super) undoes: Option<ChangeId>,
+}
+
+/// What an edit needs to know besides the document and the view.
+pub(super) struct Context<'a> {
+    pub(super) site: Option<Identity>,
+    pub(super) keys: Option<&'a Keyring>,
+    /// Makes new ids.
+    pub(super) seed: u64,
+}
+
+impl Edit {
+    /// What the edit does, if it changes something saved. Volumes, moves and the alarm do not.
+    fn describe(&self) -> Option<String> {
+        Some(match self {
+            Edit::Tune(..)
+            | Edit::Move(_)
+            | Edit::TurnOn(_)
+            | Edit::Volume(..)
+            | Edit::Volumes(..)
+            | Edit::Write(_) => return None,
+            Edit::Rename(room, Some(name)) => format!("renamed {room} to {name}"),
+            Edit::Rename(room, None) => format!("removed the name of {room}"),
+            Edit::Set(room, setting, _) => format!("set the {} of {room}", setting.name()),
+            Edit::Remove(room) => format!("removed the room {room}"),
+            Edit::RemoveStation(name) => format!("removed the station {name}"),
+            Edit::SiteName(_) => "set the site's name".into(),
+            Edit::MaxVolume(_) => "set the volume limit".into(),
+            Edit::Guests(_) => "set what guests may do".into(),
+            Edit::GuestNetworks(_) => "set the guest networks".into(),
+            Edit::WishLimit(_) => "set the limit of wishes".into(),
+            Edit::Unicast(_) => "switched separate streams".into(),
+            Edit::Saved(edit) => edit.describe(),
+            Edit::Timetable(_, what) => what.clone(),
+            Edit::Undo(id) => format!("undid the change {id}"),
+            Edit::Import(_) => "restored a backup".into(),
+        })
+    }
 }
 
 /// Works out what `edit` changes.
@@ -80,9 +128,10 @@ pub(super) fn effect(
     edit: Edit,
     document: &Document,
     view: &View,
-    site: Option<Identity>,
+    cx: &Context<'_>,
 ) -> Result<Effect, Refusal> {
     let mut editor = Editor::new(document, view);
+    editor.effect.what = edit.describe();
     match edit {
         Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
         Edit::Move(wanted) => editor.tune(&wanted)?,
@@ -102,7 +151,9 @@ pub(super) fn effect(
                 "use a volume from 0 to {MAX_VOLUME}"
             )));
         }
-        Edit::MaxVolume(percent) => editor.set_setting(schema::MAX, percent.map(number)),
+        Edit::MaxVolume(percent) => {
+            editor.set_setting(schema::MAX, Some(number(percent.unwrap_or(MAX_VOLUME))))
+        }
         Edit::Guests(mode) => {
             editor.effect.changes = mode.changes();
             editor.target_all();
@@ -120,14 +171,23 @@ pub(super) fn effect(
         }
         Edit::Unicast(is_on) => editor.set_setting(schema::UNICAST, Some(Value::Flag(is_on))),
         Edit::Saved(edit) => {
-            editor.effect.changes = saved::changes(edit, document)?;
+            editor.effect.changes = edit.changes(document, cx.keys, cx.seed)?;
             editor.target_all();
         }
-        Edit::Write(changes) => {
+        Edit::Undo(id) => {
+            let (_, change) = Change::find(document, Some(id))?;
+            let changes = change.reversal(document)?;
+            editor.effect.changes = renames::reversals(&changes, document, view);
+            editor.effect.changes.retain(|new| !changes.contains(new));
+            editor.effect.changes.extend(changes);
+            editor.effect.undoes = Some(id);
+            editor.target_all();
+        }
+        Edit::Write(changes) | Edit::Timetable(changes, _) => {
             editor.effect.changes = changes;
             editor.target_all();
         }
-        Edit::Import(values) => editor.import(values, site)?,
+        Edit::Import(values) => editor.import(values, cx)?,
     }
     Ok(editor.effect)
 }
@@ -233,6 +293,7 @@ impl<'a> Editor<'a> {
         });
         let speakers = self.view.find(room)?;
         self.keep_station(self.view.find_room(room)?, &speakers);
+        self.record_rename(&speakers, name);
         let is_single = speakers.len() == 1;
         for speaker in speakers {
             check_free(speaker, speaker.info.fixed.name, "--name")?;
@@ -260,6 +321,26 @@ impl<'a> Editor<'a> {
             self.set(speaker, columns);
         }
         Ok(())
+    }
+
+    /// Lets the rules follow these speakers to their new name, unless another speaker keeps the old one.
+    fn record_rename(&mut self, renamed: &[&SpeakerView], name: Option<&str>) {
+        let Some(first) = renamed.first() else { return };
+        let namesakes = self
+            .view
+            .speakers()
+            .filter(|other| is_same_name(&other.name, &first.name));
+        // The beacons of a speaker that is cut off do not show its latest rename.
+        let old = self.row(first).chosen_name().unwrap_or(&first.name);
+        // A visitor's name ends with its process, so it is not worth storing for a site without rules.
+        let matters = first.kind == Kind::Resident || self.document.table_digest(RULES) != 0;
+        // Without a name, the room is called after its host, which only its own computer knows.
+        let new = name.map_or_else(|| first.info.id.to_string(), Into::into);
+        if matters && namesakes.count() == renamed.len() && new != old {
+            self.effect
+                .changes
+                .push(Renames::of_rooms(self.document).record(old, &new));
+        }
     }
 
     fn set_room_setting(

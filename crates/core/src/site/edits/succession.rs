@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 
 use super::{Columns, Editor};
 use crate::site::document::{Changes, Document};
+use crate::site::renames::Renames;
 use crate::site::room_settings::{CHANNEL, DEVICE, ROOM_SETTINGS, RoomSetting};
 use crate::site::schema::{self, text};
 use crate::site::view::{FULL_VOLUME, Kind, SpeakerView, View, has_id};
-use lanradio_wire::NodeId;
+
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, SpeakerId, Value};
 
@@ -83,6 +84,10 @@ impl<'a> Editor<'a> {
         let ids: Vec<_> = ids.iter().map(SpeakerId::to_string).collect();
         columns.push((schema::REPLACES, Some(text(&ids.join(" ")))));
         self.set(speaker, columns);
+        let [from, to] = [old, speaker].map(|one| one.info.id.to_string());
+        self.effect
+            .changes
+            .push(Renames::of_rooms(self.document).record(&from, &to));
         // A speaker that had only its host name needs a chosen one, to be in the same room when it returns.
         self.set(
             old,
@@ -95,14 +100,7 @@ impl<'a> Editor<'a> {
 
     /// Lets the residents that a backup does not know succeed their namesakes in it. Call it after restoring the backup's own rows.
     pub(super) fn succeed_backup(&mut self, values: &[(Key, Value)]) {
-        let rows = values
-            .iter()
-            .filter(|(key, _)| key.table == schema::SPEAKERS);
-        let rows = rows.map(|(key, value)| (key.clone(), Some(value.clone())));
-        let mut document = Document::default();
-        for (key, field) in document.assumptions(rows.collect(), NodeId(0)) {
-            document.merge(&key, &field);
-        }
+        let document = super::backups::document_of(values);
         let backed_up = View::new(&document, &[]);
         let backup = Editor::new(&document, &backed_up);
         for old in backed_up.speakers() {

@@ -12,7 +12,7 @@ use super::room_settings::{CHANNEL, DELAY, ROOM_SETTINGS, RoomSetting, RoomValue
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
-use lanradio_wire::site::{self, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
+use lanradio_wire::site::{self, Field, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
 pub use stations::temporary_stations;
 pub(super) use stations::{
     is_listed_for_good, is_removed_station, is_temporary_station, record_station,
@@ -71,6 +71,9 @@ pub const OFF: &str = "off";
 
 /// The highest value of the limit on one guest's requests.
 pub const MAX_WISH_LIMIT: u16 = 100;
+
+/// The volume limit of a site that has not chosen one. More than that amplifies the music.
+pub(super) const DEFAULT_MAX_VOLUME: u16 = 100;
 
 /// A node's own flags and settings, which override the site's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -170,13 +173,19 @@ impl<'a> Row<'a> {
         self.value(VOLUME_FOR) == Some(&process_value(process))
     }
 
-    /// The settings of a speaker with these flags and this volume.
-    pub(super) fn settings(&self, flags: &Flags, volume: Volume, rooms: &RoomTunings) -> Settings {
+    /// The settings of a speaker with these flags and this volume. Its `--volume`, if it has one, raises the default limit.
+    pub(super) fn settings(
+        &self,
+        flags: &Flags,
+        volume: Volume,
+        given_volume: Option<u16>,
+        rooms: &RoomTunings,
+    ) -> Settings {
         let name = flags.name.as_deref().or(self.chosen_name());
         let max_volume = flags
             .max_volume
-            .or(site_max_volume(self.document))
-            .unwrap_or(MAX_VOLUME);
+            .or(as_percent(self.document.get(SETTINGS, SITE, MAX)))
+            .unwrap_or(DEFAULT_MAX_VOLUME.max(given_volume.unwrap_or(0)));
         let tuning = match &flags.station {
             Some(station) => Some(Tuning::Station(station.clone())),
             None => self.tuning(name, rooms),
@@ -277,11 +286,9 @@ impl<'a> Row<'a> {
 
     /// The changes that delete all of the row.
     pub(super) fn clear(&self) -> Changes {
-        let values = self
-            .row
-            .iter()
-            .flat_map(|row| self.document.row(SPEAKERS, row));
-        values.map(|(key, _)| (key.clone(), None)).collect()
+        let rows = self.row.iter();
+        rows.flat_map(|row| self.document.clearing(SPEAKERS, row))
+            .collect()
     }
 
     fn differences<const N: usize>(&self, wanted: [(&str, Option<Value>); N]) -> Changes {
@@ -296,7 +303,7 @@ impl<'a> Row<'a> {
         self.flag(RESIDENT) == Some(true)
     }
 
-    fn chosen_name(&self) -> Option<&'a str> {
+    pub(super) fn chosen_name(&self) -> Option<&'a str> {
         self.name(NAME).filter(|name| !name.trim().is_empty())
     }
 
@@ -361,8 +368,28 @@ pub(super) fn site_name(document: &Document) -> Option<&str> {
     as_text(document.get(SETTINGS, SITE, NAME)).filter(|name| is_name(name))
 }
 
+/// The site's volume limit; `None` if it has been lifted.
 pub(super) fn site_max_volume(document: &Document) -> Option<u16> {
-    as_percent(document.get(SETTINGS, SITE, MAX))
+    let limit = as_percent(document.get(SETTINGS, SITE, MAX)).unwrap_or(DEFAULT_MAX_VOLUME);
+    (limit < MAX_VOLUME).then_some(limit)
+}
+
+/// Lifts the limit in a document from before there was a default, if somebody had removed a limit or a room is louder than the default.
+pub(super) fn keep_loud_rooms(document: &mut Document) {
+    let key = Key::new(SETTINGS, SITE, MAX);
+    let is_loud = |row: Row<'_>| {
+        row.percent(FIXED_MAX).is_none() && row.percent(VOLUME) > Some(DEFAULT_MAX_VOLUME)
+    };
+    let stamp = match document.field(&key) {
+        Some(field) if field.value.is_none() => field.stamp,
+        None if Row::residents(document).any(is_loud) => Stamp {
+            counter: 0,
+            author: NodeId(0),
+        },
+        _ => return,
+    };
+    let value = Some(number(MAX_VOLUME));
+    document.merge(&key, &Field { stamp, value });
 }
 
 pub(super) fn guest_networks(document: &Document) -> Vec<Network> {

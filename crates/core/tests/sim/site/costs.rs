@@ -113,8 +113,8 @@ fn power_cuts_and_idle_time_write_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn day_of_edits_writes_under_20_mb() {
-    for (every_s, limit_bytes) in [(432, 1_000_000), (size(20, 1), 8_200_000)] {
+fn edit_writes_one_block() {
+    for every_s in [432, size(20, 1)] {
         let mut world = World::of(&["bar"]);
         world.hosts[0].disk.written_bytes = 0;
         for number in 0..DAY_S / every_s {
@@ -124,6 +124,6 @@ fn day_of_edits_writes_under_20_mb() {
         }
         let bytes = world.hosts[0].disk.written_bytes;
         println!("an edit every {every_s} s: {bytes} bytes a day");
-        assert!(bytes < limit_bytes);
+        assert!(bytes as u64 <= DAY_S / every_s * 4_200);
     }
 }

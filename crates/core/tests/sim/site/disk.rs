@@ -51,13 +51,15 @@ impl Disk {
         let Job::Write(write) = job else {
             return Some(Outcome::Read(Box::new(Contents::parse(&self.file))));
         };
-        let (Write::Append(bytes) | Write::Replace(bytes)) = &write;
-        self.written_bytes += bytes.len().next_multiple_of(BLOCK_BYTES);
+        if let Write::Append(bytes) | Write::Replace(bytes) = &write {
+            self.written_bytes += bytes.len().next_multiple_of(BLOCK_BYTES);
+        }
         match (self.health, write) {
             (Health::Failing, write) => self.tear(write, random),
             (Health::Lying, Write::Append(_)) => {}
             (_, Write::Append(bytes)) => self.file.extend(bytes),
             (_, Write::Replace(bytes)) => self.file = bytes,
+            (_, Write::Remove) => self.file.clear(),
         }
         Some(Outcome::Written(self.health != Health::Failing))
     }
@@ -80,7 +82,7 @@ impl Disk {
     fn tear(&mut self, write: Write, random: &mut Random) {
         match write {
             Write::Replace(bytes) if random.within(0..=1) == 0 => self.file = bytes,
-            Write::Replace(_) => {}
+            Write::Replace(_) | Write::Remove => {}
             Write::Append(mut bytes) => {
                 bytes.truncate(random.within(0..=bytes.len() as u64) as usize);
                 let from = random.within(0..=bytes.len() as u64) as usize;

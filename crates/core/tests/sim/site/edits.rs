@@ -1,18 +1,13 @@
 //! Edits across partitions, from nodes that are behind, and on bad disks and networks.
 
 use lanradio_core::site::room_settings::DELAY;
-use lanradio_core::site::{Confirmation, Edit, Tuning, backup};
+use lanradio_core::site::{Edit, Tuning, backup};
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::site::Value;
 
 use super::disk::{Disk, Health};
 use super::network::Reach;
 use super::world::{MS, SECOND, World};
-
-const CONFIRMED: Confirmation = Confirmation {
-    is_applied: true,
-    is_stored: true,
-};
 
 fn volume(room: &str, change: VolumeChange) -> Edit {
     Edit::Volume(room.into(), change)
@@ -64,9 +59,10 @@ fn edit_of_a_node_that_has_missed_earlier_ones_still_wins() {
             world.edit(0, Edit::Set("yard".into(), &DELAY, Value::Number(delay_us)));
         }
         world.network.apart.clear();
-        assert_eq!(
-            world.edit(1, Edit::Set("yard".into(), &DELAY, Value::Number(9))),
-            CONFIRMED
+        assert!(
+            world
+                .edit(1, Edit::Set("yard".into(), &DELAY, Value::Number(9)))
+                .is_applied
         );
         world.run(10 * SECOND);
         assert_eq!(world.seen(0, 2).unwrap().info.delay_us, 9);
@@ -154,21 +150,25 @@ fn volume_that_is_changed_in_the_room_is_stored() {
 }
 
 #[test]
-fn edit_is_applied_and_reported_as_not_stored_while_the_disk_fails_or_hangs() {
+fn setting_is_refused_while_the_disk_fails_or_hangs_and_a_volume_does_not_wait() {
     for health in [Health::Failing, Health::Hanging] {
         let mut world = World::of(&["bar"]);
+        let delay = |us| Edit::Set("bar".into(), &DELAY, Value::Number(us));
+        world.edit(0, delay(8));
         world.hosts[0].disk.health = health;
-        let confirmation = world.edit(0, Edit::Set("bar".into(), &DELAY, Value::Number(9)));
-        assert!(confirmation.is_applied && !confirmation.is_stored);
-        world.run(100 * SECOND);
         let ticket = world
-            .submit(0, Edit::Set("bar".into(), &DELAY, Value::Number(10)))
+            .submit(0, volume("bar", VolumeChange::To(30)))
             .unwrap();
-        assert!(world.done.contains_key(&ticket), "it waits for the disk");
+        assert!(world.done[&ticket].is_applied && !world.done[&ticket].is_stored);
+        let tickets = [9, 10].map(|us| world.submit(0, delay(us)).unwrap());
+        world.run(4 * SECOND);
+        assert_eq!(world.unstored, tickets.into());
+        assert_eq!(world.settings(0).speaker.delay_us, 8);
         world.hosts[0].disk.health = Health::Good;
         world.run(32 * SECOND);
         world.reboot(&[0]);
-        assert_eq!(world.settings(0).speaker.delay_us, 10);
+        let speaker = world.settings(0).speaker;
+        assert_eq!((speaker.delay_us, speaker.volume.percent), (8, 30));
     }
 }
 
@@ -186,7 +186,7 @@ fn room_is_moved_within_a_second_with_loss_and_without_multicast() {
             let began_us = world.now_us;
             let station = format!("station {number}");
             let edit = Edit::Tune("yard".into(), Some(station.clone()));
-            assert_eq!(world.edit(number % 2, edit), CONFIRMED);
+            assert!(world.edit(number % 2, edit).is_applied);
             assert_eq!(world.settings(2).tuning, Tuning::Station(station));
             assert!(world.now_us - began_us < SECOND, "{reach:?}");
         }
@@ -220,6 +220,6 @@ fn backup_restores_a_site_whose_boxes_were_all_reset() {
         host.disk = Disk::default();
     }
     world.reboot(&[0, 1]);
-    assert_eq!(world.edit(1, import), CONFIRMED);
+    assert!(world.edit(1, import).is_applied);
     assert_eq!([0, 1].map(|host| world.settings(host).clone()), before);
 }

@@ -28,7 +28,10 @@ fn forge(world: &mut World, column: &str, counter: u64, value: Value) {
     let value = Some(value);
     let key = Key::new("speakers", &world.id(0), column);
     let stamp = Stamp { counter, author };
-    let body = Body::Fields(vec![(key, Field { stamp, value })]);
+    let body = Body::Fields {
+        fields: vec![(key, Field { stamp, value })],
+        site: None,
+    };
     let from = ([10, 0, 9, 9], 9).into();
     world
         .input(0, |site, now| site.handle_message(from, author, body, now))

@@ -281,7 +281,7 @@ fn spare_box_that_is_as_old_as_the_building_overrules_nothing_after_a_day() {
         host.clock_error_us = Some(25 * HOUR);
     }
     heal(&mut world);
-    assert_eq!(world.site(0).view().max_volume, None);
+    assert_eq!(world.site(0).view().max_volume, Some(100));
     assert_eq!(world.site(0).origins().len(), 1);
 }
 

@@ -4,8 +4,8 @@ use lanradio_core::site::SavedEdit::{self, *};
 use lanradio_core::site::{
     Edit, FULL_AT, GuestMode, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal, backup,
 };
-use lanradio_wire::NodeId;
 use lanradio_wire::site::{Body, Key, Value};
+use lanradio_wire::{NodeId, keys};
 
 use super::disk::Disk;
 use super::world::{MS, SECOND, World};
@@ -58,7 +58,7 @@ fn playlist_is_edited_anywhere_and_outlives_its_author() {
         AddToPlaylist("CAFÉ".into(), vec![u64::MAX, 1]),
     );
     edit(&mut world, 0, MoveInPlaylist("café".into(), 0, 2));
-    edit(&mut world, 1, RemoveFromPlaylist("café".into(), 0));
+    edit(&mut world, 1, RemoveFromPlaylist("café".into(), vec![0]));
     assert_eq!(names(&world, 0), ["Café"]);
     edit(
         &mut world,
@@ -86,7 +86,7 @@ fn wrong_edits_are_refused_with_their_reason() {
         (save(" ", vec![1]), "use a name"),
         (save("a\nb", vec![1]), "use a name"),
         (AddToPlaylist("b".into(), vec![1]), "at most 5000 songs"),
-        (RemoveFromPlaylist("a".into(), 1), "it has 1"),
+        (RemoveFromPlaylist("a".into(), vec![1]), "it has 1"),
         (MoveInPlaylist("a".into(), 0, usize::MAX), "it has 1"),
         (RenamePlaylist("a".into(), "B".into()), "already"),
         (DeletePlaylist("c".into()), "no playlist named c"),
@@ -142,15 +142,14 @@ fn old_list_holds_if_the_author_dies_before_all_of_the_new_one_has_arrived() {
     edit(&mut world, 0, save("mix", list(1, 100)));
     world.network.apart.insert(0);
     edit(&mut world, 0, save("mix", list(2, 100)));
-    let sent = world
-        .site(0)
-        .document()
+    let [author, other] = [0, 1].map(|host| world.site(host).document());
+    let sent = author
         .fields()
-        .filter(|(key, _)| key.column != "b2");
-    let body = Body::Fields(
-        sent.map(|(key, field)| (key.clone(), field.clone()))
-            .collect(),
-    );
+        .filter(|(key, _)| !key.column.ends_with(".2") || other.field(key).is_some());
+    let fields = sent
+        .map(|(key, field)| (key.clone(), field.clone()))
+        .collect();
+    let body = Body::Fields { fields, site: None };
     world.cut_power(0);
     let from = ([10, 0, 0, 0], 9).into();
     world
@@ -166,7 +165,7 @@ fn old_list_holds_if_the_author_dies_before_all_of_the_new_one_has_arrived() {
 }
 
 #[test]
-fn playlists_of_both_sides_of_a_partition_survive_and_one_name_is_one_playlist() {
+fn playlists_of_both_sides_of_a_partition_survive_even_with_one_name() {
     let mut world = World::of(&["bar", "hall"]);
     edit(&mut world, 0, save("draft", list(1, 40)));
     world.network.apart.insert(0);
@@ -175,22 +174,111 @@ fn playlists_of_both_sides_of_a_partition_survive_and_one_name_is_one_playlist()
     edit(&mut world, 1, save("right", list(3, 40)));
     edit(&mut world, 1, save("both", list(4, 90)));
     heal(&mut world);
-    assert_eq!(names(&world, 0), ["both", "left", "right"]);
-    assert!([list(1, 40), list(4, 90)].contains(&songs(&world, 0, "both").unwrap()));
+    assert_eq!(names(&world, 0), ["both", "both (2)", "left", "right"]);
+    let both = ["both", "both (2)"].map(|name| songs(&world, 0, name).unwrap());
+    assert!(both.contains(&list(1, 40)) && both.contains(&list(4, 90)));
+    edit(&mut world, 1, DeletePlaylist("both (2)".into()));
     edit(&mut world, 1, DeletePlaylist("both".into()));
     assert_eq!(names(&world, 0), ["left", "right"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn years_of_deleted_playlists_do_not_fill_the_document() {
     let mut world = World::of(&["bar"]);
     let mut counts = Vec::new();
-    for day in 0..size(160, 3_650) {
-        edit(&mut world, 0, save(&format!("day {day}"), list(1, 40)));
-        edit(&mut world, 0, DeletePlaylist(format!("day {day}")));
-        counts.push(world.site(0).document().fields().count());
+    for week in 0..size(100, 520) {
+        edit(
+            &mut world,
+            0,
+            save(&format!("week {week}"), list(1, MAX_PLAYLIST_SONGS)),
+        );
+        edit(&mut world, 0, DeletePlaylist(format!("week {week}")));
+        counts.push(world.site(0).document().keys("playlists").count());
     }
-    assert_eq!(counts.last(), Some(&counts[130]));
+    assert_eq!(counts.last(), Some(&counts[70]));
+    world.reboot(&[0]);
+    assert_eq!(names(&world, 0), [""; 0]);
+}
+
+#[test]
+fn edits_of_one_playlist_on_both_sides_of_a_partition_all_survive() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, save("mix", vec![1, 2, 3, 4]));
+    edit(&mut world, 0, save("old", vec![1]));
+    world.network.apart.insert(0);
+    edit(&mut world, 0, RemoveFromPlaylist("mix".into(), vec![1]));
+    edit(&mut world, 0, AddToPlaylist("mix".into(), vec![10, 11]));
+    edit(&mut world, 0, RenamePlaylist("mix".into(), "new".into()));
+    edit(&mut world, 0, DeletePlaylist("old".into()));
+    edit(&mut world, 1, MoveInPlaylist("mix".into(), 3, 0));
+    edit(&mut world, 1, AddToPlaylist("mix".into(), vec![20, 21]));
+    edit(&mut world, 1, AddToPlaylist("old".into(), vec![2]));
+    heal(&mut world);
+    let merged = songs(&world, 1, "new").unwrap();
+    assert!(
+        merged == [4, 1, 3, 10, 11, 20, 21] || merged == [4, 1, 3, 20, 21, 10, 11],
+        "{merged:?}"
+    );
+    assert_eq!(songs(&world, 0, "old"), Some(vec![2]));
+}
+
+#[test]
+fn edit_of_a_long_playlist_writes_one_block() {
+    let mut world = World::of(&["bar"]);
+    edit(&mut world, 0, save("mix", list(1, MAX_PLAYLIST_SONGS)));
+    world.hosts[0].disk.written_bytes = 0;
+    edit(
+        &mut world,
+        0,
+        RemoveFromPlaylist("mix".into(), vec![10, 4_000]),
+    );
+    edit(&mut world, 0, InsertIntoPlaylist("mix".into(), 7, vec![1]));
+    edit(&mut world, 0, MoveInPlaylist("mix".into(), 0, 3_000));
+    assert_eq!(world.hosts[0].disk.written_bytes, 3 * 4_096);
+}
+
+#[test]
+fn songs_keep_their_order_however_often_one_place_is_used() {
+    let mut world = World::of(&["bar"]);
+    let mut expected = vec![0, 1];
+    edit(&mut world, 0, save("mix", expected.clone()));
+    for song in 2..150 {
+        edit(
+            &mut world,
+            0,
+            InsertIntoPlaylist("mix".into(), 1, vec![song]),
+        );
+        expected.insert(1, song);
+    }
+    assert_eq!(songs(&world, 0, "mix"), Some(expected));
+}
+
+#[test]
+fn login_needs_a_passphrase_is_sealed_under_it_and_survives_its_change() {
+    const ADDRESS: &str = "http://ann:walnut@fm.example/live";
+    let mut world = World::of(&["bar"]);
+    let radio = |name: &str, address: &str| SaveRadio(name.into(), address.into());
+    assert_eq!(
+        refusal(&mut world, radio("fm", ADDRESS)),
+        Refusal::LoginWithoutPassphrase
+    );
+    let set_key = |world: &mut World, byte| {
+        world.input(0, |site, _| {
+            site.set_keys(keys::Key::new([byte; 32]).into())
+        });
+        world.run(SECOND);
+    };
+    set_key(&mut world, 1);
+    edit(&mut world, 0, radio("fm", ADDRESS));
+    let listed = world.site(0).saved().radios[0].listed_address();
+    assert_eq!(listed, "http://fm.example/live");
+    edit(&mut world, 0, radio("FM", &listed));
+    set_key(&mut world, 2);
+    assert!(!String::from_utf8_lossy(&world.hosts[0].disk.file).contains("walnut"));
+    world.reboot(&[0]);
+    set_key(&mut world, 2);
+    assert_eq!(world.site(0).saved().radios[0].address, ADDRESS);
 }
 
 #[test]
@@ -206,7 +294,7 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
     }
     let refused = refusal(&mut world, save("more", vec![1]));
     assert!(matches!(refused, Refusal::TooManyPlaylists { .. }));
-    edit(&mut world, 0, RemoveFromPlaylist("0".into(), 0));
+    edit(&mut world, 0, RemoveFromPlaylist("0".into(), vec![0]));
     edit(&mut world, 0, save("more", vec![1]));
     let address = format!("https://fm.example/{}", "ü".repeat(2_000));
     edit(&mut world, 0, SaveRadio("FM".into(), address.clone()));

@@ -173,7 +173,7 @@ impl Run {
             .site(editor)
             .document()
             .fields()
-            .filter(|(key, field)| before.field(key) != Some(field))
+            .filter(|(key, field)| key.table != "history" && before.field(key) != Some(field))
             .map(|(key, field)| (key.clone(), field.clone()));
         let open = Open {
             editor: (editor, process),
@@ -208,6 +208,8 @@ impl Run {
                 self.stored.push((open, holders));
             }
         }
+        self.open
+            .retain(|ticket, _| !world.unstored.contains(ticket));
         self.open.retain(|_, open| {
             let editor = world.hosts[open.editor.0].process.as_ref();
             editor.is_some_and(|editor| editor.site.process() == open.editor.1)

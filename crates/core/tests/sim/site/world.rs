@@ -1,12 +1,12 @@
 //! The hosts of a simulated site, driven in virtual time as the program drives them. A seed repeats a run exactly.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
 use lanradio_core::site::{
-    Config, Confirmation, Contents, Edit, Flags, Output, Refusal, Replacement, Settings, Site,
-    SpeakerConfig, SpeakerView,
+    Config, Confirmation, Contents, Edit, Flags, Output, Refusal, Replacement, Residence, Settings,
+    Site, SpeakerConfig, SpeakerView,
 };
 use lanradio_core::station::random::Random;
 use lanradio_wire::NodeId;
@@ -14,7 +14,7 @@ use lanradio_wire::room::Volume;
 use lanradio_wire::site::{Body, Packet, SiteId, SpeakerId};
 use lanradio_wire::time::{ClockMap, Instant};
 
-use super::disk::{Disk, Job, Outcome};
+use super::disk::{Disk, Health, Job, Outcome};
 use super::network::{Network, Reach};
 use crate::simulator::excuses::Excuse;
 
@@ -54,6 +54,8 @@ pub(super) struct Host {
     pub(super) has_speaker: bool,
     pub(super) reach: Reach,
     pub(super) disk: Disk,
+    /// How many sites it has given up with a backup.
+    pub(super) backups: usize,
     /// How far its clock is ahead, or `None` if the clock cannot be trusted.
     pub(super) clock_error_us: Option<u64>,
     pub(super) process: Option<Process>,
@@ -87,6 +89,8 @@ pub(super) struct World {
     pub(super) random: Random,
     /// The confirmations, by ticket.
     pub(super) done: BTreeMap<u64, Confirmation>,
+    /// The tickets of the edits that no disk has taken.
+    pub(super) unstored: BTreeSet<u64>,
     /// Event counters, by name.
     pub(super) counts: BTreeMap<Counter, u64>,
     /// Pending events, each addressed to one process of one host.
@@ -103,6 +107,7 @@ impl World {
             network: Network::new(),
             random: Random::new(seed),
             done: BTreeMap::new(),
+            unstored: BTreeSet::new(),
             counts: BTreeMap::new(),
             events: BTreeMap::new(),
             serial: 0,
@@ -141,6 +146,7 @@ impl World {
             has_speaker: true,
             reach: Reach::Multicast,
             disk: Disk::default(),
+            backups: 0,
             clock_error_us: None,
             process: None,
         });
@@ -151,10 +157,15 @@ impl World {
         let host = &mut self.hosts[number];
         let port = self.random.bits() as u16;
         assert!(host.process.is_none());
+        let residence = match (host.is_resident, host.disk.file.is_empty()) {
+            (true, _) => Residence::Resident,
+            (false, false) => Residence::WithFile,
+            (false, true) => Residence::WithoutFile,
+        };
         let config = Config {
             version: "0.2.0+0123abcd",
             process: NodeId(self.random.bits()),
-            is_resident: host.is_resident,
+            residence,
             flags: host.flags.clone(),
             speaker: host.has_speaker.then_some(host.speaker),
             seed: self.random.bits(),
@@ -168,7 +179,7 @@ impl World {
             tick_us: self.now_us + SECOND,
             wake_us: u64::MAX,
         });
-        host.disk.job = host.is_resident.then_some((Job::Read, self.now_us));
+        host.disk.job = (residence != Residence::WithoutFile).then_some((Job::Read, self.now_us));
         self.finish_job(number);
         self.turn(number);
     }
@@ -210,11 +221,13 @@ impl World {
         Ok(ticket)
     }
 
-    /// Makes an edit, and waits for its confirmation.
+    /// Makes an edit, and waits for its confirmation and for the disks that work. A volume or a move is confirmed before those.
     #[track_caller]
     pub(super) fn edit(&mut self, host: usize, edit: Edit) -> Confirmation {
         let ticket = self.submit(host, edit).unwrap();
         self.wait(2 * SECOND, |world| world.done.contains_key(&ticket));
+        let is_writing = |host: &Host| host.disk.health == Health::Good && host.disk.job.is_some();
+        self.wait(SECOND, |world| !world.hosts.iter().any(is_writing));
         self.done[&ticket]
     }
 
@@ -361,7 +374,12 @@ impl World {
 
     fn flush(&mut self, host: usize) {
         while let Some(output) = self.with(host, |site, _| site.poll_output()) {
-            let Host { process, disk, .. } = &mut self.hosts[host];
+            let Host {
+                process,
+                disk,
+                backups,
+                ..
+            } = &mut self.hosts[host];
             match output {
                 Output::ToGroup { body, searches } => self.send_to_group(host, body, searches),
                 Output::ToNode(addr, body) => self.send_to_node(host, addr, body),
@@ -380,6 +398,8 @@ impl World {
                 Output::Replaced(replacement) => {
                     process.as_mut().unwrap().replaced.push(replacement);
                 }
+                Output::Unstored(ticket) => _ = self.unstored.insert(ticket),
+                Output::GivenUp(..) => *backups += 1,
                 Output::Done(ticket, confirmation) => {
                     assert!(self.done.insert(ticket, confirmation).is_none());
                 }

@@ -239,6 +239,8 @@ impl Sounds {
         let has_new_site =
             std::mem::replace(&mut self.revision, site.revision()) != site.revision();
         if has_new_table && before.sounds != table.sounds {
+            let former = Timetable::former_sounds(site.document());
+            self.copies.handle_former(former.map(|sound| sound.id));
             self.copies.handle_listed(&table.sounds, now);
             self.listed_at = now;
         }

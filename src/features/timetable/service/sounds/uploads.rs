@@ -25,6 +25,8 @@ pub(in super::super) struct Uploads {
     encoding: Vec<Encoding>,
     encoded: Vec<Encoded>,
     listed: Vec<Listed>,
+    /// The site has yet to store an edit, and wakes the node until it has.
+    awaits_disk: bool,
 }
 
 struct Encoding {
@@ -47,6 +49,8 @@ pub(in super::super) struct Encoded {
 struct Listed {
     /// It takes the names of the sounds that could not be stored.
     reply: Reply<Vec<String>>,
+    /// The uploaded sound; `None` for those of a backup.
+    sound: Option<Sound>,
     deadline: Instant,
 }
 
@@ -114,34 +118,55 @@ impl Uploads {
         match entry {
             Ok(sound) => {
                 let added = AddedSound {
-                    name: sound.name,
+                    name: sound.name.clone(),
                     duration_ms: ms_of(sound.frames.into()),
                 };
-                self.answer_when_safe(upload.reply.map(|_| added), now);
+                self.answer_when_safe(upload.reply.map(|_| added), Some(sound), now);
             }
             Err(error) => upload.reply.refuse(error),
         }
     }
 
     /// Answers once this node's sounds would survive its loss.
-    pub(in super::super) fn answer_when_safe(&mut self, reply: Reply<Vec<String>>, now: Instant) {
+    pub(in super::super) fn answer_when_safe(
+        &mut self,
+        reply: Reply<Vec<String>>,
+        sound: Option<Sound>,
+        now: Instant,
+    ) {
         let deadline = now + OTHERS_WITHIN;
-        self.listed.push(Listed { reply, deadline });
+        self.listed.push(Listed {
+            reply,
+            sound,
+            deadline,
+        });
     }
 
-    /// Answers the listed uploads once they are safe, or have waited long enough.
+    /// Answers the listed uploads once they are safe, or have waited long enough. The site limits the wait for a disk.
     pub(in super::super) fn answer_safe(&mut self, sounds: &Sounds, site: &Site, now: Instant) {
+        self.awaits_disk = site.awaits_disk();
+        if self.awaits_disk {
+            return;
+        }
         let is_due = |upload: &mut Listed| now >= upload.deadline || are_safe(sounds, site);
         for upload in self.listed.extract_if(.., is_due) {
-            upload.reply.send(Ok(sounds.unstored()));
+            if upload
+                .sound
+                .is_none_or(|sound| sounds.table.sounds.contains(&sound))
+            {
+                upload.reply.send(Ok(sounds.unstored()));
+            } else {
+                let why =
+                    "the sound was not added, because no disk has taken it; see lanradio status";
+                upload.reply.refuse(RequestError::System(why.into()));
+            }
         }
     }
 
     pub(in super::super) fn poll_timeout(&self) -> Option<Instant> {
         let encoded = self.encoded.iter().map(|upload| upload.deadline);
-        encoded
-            .chain(self.listed.iter().map(|upload| upload.deadline))
-            .min()
+        let listed = self.listed.iter().filter(|_| !self.awaits_disk);
+        encoded.chain(listed.map(|upload| upload.deadline)).min()
     }
 
     fn take_recordings(&mut self, now: Instant) {

@@ -1,0 +1,198 @@
+//! The latest changes of saved things, by which each can be taken back.
+//!
+//! A change is a row of the document, so it can be undone through any node and after a restart. It has the former values of the fields
+//! that the edit wrote. The document itself drops the oldest rows.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::num::ParseIntError;
+use std::str::FromStr;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use serde::{Deserialize, Serialize};
+
+use super::document::{Changes, Document, HISTORY, hash};
+use super::refusal::Refusal;
+use super::room_settings::ROOM_SETTINGS;
+use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT};
+use super::{long_text, stamps};
+use lanradio_wire::site::{Field, Key, Stamp, Value};
+
+/// Identifies a change. A change has a greater id than all that its author knew. It is displayed as 16 hexadecimal digits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct ChangeId(u64);
+
+/// One edit of saved things.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Change {
+    /// What it did, as in "deleted the playlist Morning".
+    pub what: String,
+    /// The change that it took back, if it is an undo.
+    undoes: Option<ChangeId>,
+    fields: Vec<Written>,
+}
+
+/// A field to which a change has given another value.
+#[derive(Debug, Serialize, Deserialize)]
+struct Written {
+    key: Key,
+    former: Option<Value>,
+    stamp: Stamp,
+    /// The hash of the new value.
+    value: u64,
+}
+
+impl Change {
+    /// The change with this id, or else the latest one that can be undone and is no undo itself.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub fn find(document: &Document, id: Option<ChangeId>) -> Result<(ChangeId, Change), Refusal> {
+        if let Some(id) = id {
+            let change = Change::read(document, id).ok_or(Refusal::NoSuchChange(id))?;
+            return Ok((id, change));
+        }
+        let mut undone = BTreeSet::new();
+        for (id, change) in latest_first(document) {
+            match change.undoes {
+                _ if undone.contains(&id) => {}
+                Some(target) => _ = undone.insert(target),
+                None if change.reversal(document).is_ok() => return Ok((id, change)),
+                None => {}
+            }
+        }
+        Err(Refusal::NothingToUndo)
+    }
+
+    /// The values that the remembered changes have replaced in a table, the latest first.
+    pub fn former_values(document: &Document, table: &str) -> impl Iterator<Item = Value> {
+        let fields = latest_first(document).flat_map(|(_, change)| change.fields);
+        fields
+            .filter(move |field| field.key.table == table)
+            .filter_map(|field| field.former)
+    }
+
+    /// The change that merging `fields` into `document` would make; `None` if they have the values that it has already.
+    pub(super) fn of(
+        what: String,
+        undoes: Option<ChangeId>,
+        fields: &[(Key, Field)],
+        document: &Document,
+    ) -> Option<Change> {
+        let written = fields.iter().filter_map(|(key, field)| {
+            let former = document.value(key);
+            (former != field.value.as_ref() && is_restorable(key)).then(|| Written {
+                key: key.clone(),
+                former: former.cloned(),
+                stamp: field.stamp,
+                value: hash(&field.value),
+            })
+        });
+        let fields = Vec::from_iter(written);
+        (!fields.is_empty()).then_some(Change {
+            what,
+            undoes,
+            fields,
+        })
+    }
+
+    /// Whether it has replaced or removed a value.
+    pub(super) fn has_replaced(&self) -> bool {
+        self.fields.iter().any(|field| field.former.is_some())
+    }
+
+    /// A new id, and the changes that add this change to the history under it.
+    pub(super) fn recording(&self, document: &Document, random: u32) -> (ChangeId, Changes) {
+        let latest = ids(document).max().map_or(0, |id| (id.0 >> 32) as u32);
+        let id = ChangeId(u64::from(latest.saturating_add(1)) << 32 | u64::from(random));
+        let text = BASE64_STANDARD.encode(postcard::to_stdvec(self).unwrap_or_default());
+        (
+            id,
+            long_text::write(document, HISTORY, &id.to_string(), &text),
+        )
+    }
+
+    /// The changes that take it back. A volume or a station that has been changed since stays as it is.
+    ///
+    /// # Errors
+    /// If something saved has been changed since.
+    pub(super) fn reversal(&self, document: &Document) -> Result<Changes, Refusal> {
+        let (held, changed): (Vec<_>, Vec<_>) =
+            self.fields.iter().partition(|field| field.holds(document));
+        if held.is_empty() || changed.iter().any(|field| is_saved(&field.key)) {
+            return Err(Refusal::ChangedSince(self.what.clone()));
+        }
+        let restored = |field: &Written| (field.key.clone(), field.former.clone());
+        Ok(held.into_iter().map(restored).collect())
+    }
+
+    fn read(document: &Document, id: ChangeId) -> Option<Change> {
+        let text = long_text::read(document, HISTORY, &id.to_string())?;
+        postcard::from_bytes(&BASE64_STANDARD.decode(text).ok()?).ok()
+    }
+}
+
+impl Written {
+    /// Whether the field is as the change left it. It may have been amended, or restored by the undo of a later change.
+    fn holds(&self, document: &Document) -> bool {
+        let field = document.field(&self.key);
+        field.is_some_and(|field| stamps::is_amended(self.stamp, field.stamp))
+            || hash(&document.value(&self.key)) == self.value
+    }
+}
+
+impl fmt::Display for ChangeId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:016x}", self.0)
+    }
+}
+
+impl FromStr for ChangeId {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<ChangeId, ParseIntError> {
+        u64::from_str_radix(text, 16).map(ChangeId)
+    }
+}
+
+impl From<ChangeId> for String {
+    fn from(id: ChangeId) -> String {
+        id.to_string()
+    }
+}
+
+impl TryFrom<String> for ChangeId {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<ChangeId, &'static str> {
+        text.parse()
+            .map_err(|_| "the id of a change has 16 hexadecimal digits")
+    }
+}
+
+fn ids(document: &Document) -> impl DoubleEndedIterator<Item = ChangeId> {
+    let rows = BTreeSet::from_iter(document.keys(HISTORY).map(|key| &key.row));
+    rows.into_iter().filter_map(|row| row.parse().ok())
+}
+
+fn latest_first(document: &Document) -> impl Iterator<Item = (ChangeId, Change)> {
+    ids(document)
+        .rev()
+        .filter_map(|id| Some((id, Change::read(document, id)?)))
+}
+
+/// Whether a former value still means the same under a new stamp, and for whichever process is running by then.
+fn is_restorable(key: &Key) -> bool {
+    let is_transient = [PROCESS, VOLUME_FOR, WEIGHT].contains(&key.column.as_str());
+    !(schema::depends_on_stamp(key) || key.table == SPEAKERS && is_transient)
+}
+
+/// Whether only remembered changes write this field. Volumes, moves and the nodes themselves write the others too.
+fn is_saved(key: &Key) -> bool {
+    let is_setting = || ROOM_SETTINGS.iter().any(|one| one.column == key.column);
+    match key.table.as_str() {
+        SPEAKERS => key.column == NAME || is_setting(),
+        table => table != STATIONS,
+    }
+}
