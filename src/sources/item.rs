@@ -1,13 +1,14 @@
 //! One thing to play, with whatever a playlist or cue sheet says about it.
 
 use std::fmt::Debug;
-use std::io::{self, Read, Seek};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::radio::Reach;
 
+use lanradio_catalog::SongId;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Survey;
 
@@ -55,6 +56,8 @@ pub struct Lookup(pub(crate) Arc<dyn Find>);
 
 /// The library's interface for locating an [`Item`] and its metadata. Every method may block.
 pub(crate) trait Find: Debug + Send + Sync {
+    /// The song's id in the library.
+    fn song(&self) -> SongId;
     /// Where the song can be read now.
     fn find(&self) -> io::Result<Located>;
     /// Its artwork, if that is small enough to travel with the song.
@@ -65,31 +68,29 @@ pub(crate) trait Find: Debug + Send + Sync {
     fn survey_album(&self, _max_tracks: usize) -> Option<Survey> {
         None
     }
-    /// Whether the computer that was sending its file has gone away before the end.
-    fn is_lost(&self) -> bool;
 }
 
 /// A song that has been found.
 pub(crate) enum Located {
     /// On this computer.
     File(Item),
-    Stream(Stream),
+    /// On another computer, whose file of it has this id.
+    Remote(Box<dyn Host>, SongId),
+    /// In a cache, as Ogg Opus. It was levelled when it was encoded.
+    Copy(Vec<u8>),
 }
 
-/// A file that comes from another computer, or from a cache.
-pub(crate) struct Stream {
-    pub(crate) reader: Box<dyn ReadSeek>,
-    /// Its extension helps to guess the format.
-    pub(crate) name: String,
-    pub(crate) part: Option<Box<Part>>,
-    /// Asks the file's computer to measure its loudness. `None` for a cached copy, which was levelled when it was encoded.
-    pub(crate) survey: Option<Box<dyn FnOnce() -> Option<Survey>>>,
+/// Another computer, which encodes its files for this one. Every method may block.
+pub(crate) trait Host: Send {
+    /// The id of its file of a song, if it can read one now.
+    fn file_of(&mut self, song: SongId) -> Option<SongId>;
+    /// Sends a request to one of its encoders, and repeats it during a short outage.
+    fn request(&mut self, encoder: u64, body: &[u8]) -> io::Result<Vec<u8>>;
+    /// Sends a request once, and ignores the result.
+    fn notify(&mut self, encoder: u64, body: Vec<u8>);
+    /// A second connection to the same computer.
+    fn another(&self) -> Box<dyn Host>;
 }
-
-/// The content of a [`Stream`].
-pub(crate) trait ReadSeek: Read + Seek + Send + Sync {}
-
-impl<T: Read + Seek + Send + Sync> ReadSeek for T {}
 
 impl Item {
     /// The temporary file of an upload.

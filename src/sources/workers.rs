@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Receiver, bounded};
 
-use super::encoder::{Encoder, Encoding, open_item};
+use super::encoder::{Encoder, Encoding, can_open};
 use super::item::Item;
 use super::song_list::{self, Found, Songs};
 use super::voice::{self, Voice};
@@ -65,9 +65,7 @@ impl Workers for Threads {
     fn probe(&self, files: Vec<(EntryId, Item)>) -> Result<Receiver<EntryId>, AppError> {
         let (to, available) = bounded(files.len());
         thread::spawn("probe", move || {
-            let mut available = files
-                .into_iter()
-                .filter(|(_, item)| open_item(item).is_ok());
+            let mut available = files.into_iter().filter(|(_, item)| can_open(item));
             // A send fails only when the receiver has been dropped.
             let _ = available.try_for_each(|(song, _)| to.send(song));
         })?;

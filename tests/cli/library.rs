@@ -279,20 +279,12 @@ fn file_that_has_become_a_link_out_of_the_folder_is_not_served() {
     attic.wait_songs(3, 0);
     let song = attic.get("/search?q=loose")["songs"][0]["id"].take();
     let path = format!("/library/songs/{}", song.as_str().unwrap());
-    let description: Value = serde_json::from_slice(&get(attic.at, &path)).unwrap();
-    let piece = format!(
-        "{path}/file?version={}&from=8&bytes=4",
-        description["version"]
-    );
-    assert_eq!(get(attic.at, &piece), b"WAVE");
+    assert_eq!(request(attic.at, &path, None).0, 200);
 
-    // The file keeps its size and time, and so its version.
+    // The file keeps its size and time.
     fs::rename(studio.path("music/loose.wav"), studio.path("secret.wav")).unwrap();
     std::os::unix::fs::symlink(studio.path("secret.wav"), studio.path("music/loose.wav")).unwrap();
-    assert_eq!(
-        [path, piece].map(|path| request(attic.at, &path, None).0),
-        [404, 404]
-    );
+    assert_eq!(request(attic.at, &path, None).0, 404);
 }
 
 #[test]
@@ -314,6 +306,24 @@ fn resident_remembers_an_absent_folder_but_not_a_finished_send() {
     hall.post("library/rescan", &json!({ "forget": true }));
     bar.wait_songs(0, 0);
     hall.wait_songs(0, 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn songs_of_several_computers_play_in_their_order() {
+    let studio = studio_with_music();
+    put(&studio, "own/near.wav", "Near");
+    let _attic = Node::room(&studio, "attic", "--library music --station attic");
+    let bar = Node::room(&studio, "bar", "--library own --station bar");
+    bar.wait_songs(4, 0);
+    let titles = ["One", "Two", "Near", "Loose"];
+    let id = |title| bar.get(&format!("/search?q={title}"))["songs"][0]["id"].take();
+    bar.post("enqueue", &json!({ "songs": titles.map(id) }));
+    let tracks = || bar.process.events_named("track");
+    wait_until("the last song", || tracks().len() >= titles.len());
+    let played = Vec::from_iter(tracks().iter().map(|track| track["title"].clone()));
+    assert_eq!(played, titles);
+    assert!(bar.process.events_named("warning").is_empty());
 }
 
 #[test]

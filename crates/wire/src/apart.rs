@@ -5,6 +5,8 @@
 //! second, each encoded alone. These pieces are the track's [joints](crate::asset::Joint), and are planned, copied and stored like other
 //! frames.
 
+use serde::{Deserialize, Serialize};
+
 /// The length of the joint that begins a track alone. After these 160 ms, the encoder retains nothing of the preceding audio; its longest
 /// memory is a 3 Hz high-pass filter.
 pub const BEGINNING_FRAMES: u64 = 8;
@@ -13,7 +15,7 @@ pub const BEGINNING_FRAMES: u64 = 8;
 pub const LAP_FRAMES: u64 = 190;
 
 /// The pieces that separate two tracks which were encoded as one stream.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Apart {
     /// The packets that follow the last packet of the first track.
     pub ending: Vec<Vec<u8>>,

@@ -143,6 +143,13 @@ impl Disk {
         self.0.borrow_mut().files.is_stalled = is_stalled;
     }
 
+    /// Ends all encoders, as a restart of the computer that hosts them does.
+    pub(super) fn interrupt(&self) {
+        for encoder in &mut self.0.borrow_mut().encoders {
+            encoder.waiting = [Encoded::Interrupted].into();
+        }
+    }
+
     /// Pads the packets of all songs, so that they load a link as real ones do.
     pub(super) fn set_packet_bytes(&self, bytes: usize) {
         self.0.borrow_mut().files.packet_bytes = bytes;
@@ -323,7 +330,7 @@ impl FakeEncoder {
     fn work(&mut self, files: &mut Files) -> bool {
         loop {
             if let Some(encoded) = self.waiting.pop_front() {
-                let is_last = matches!(encoded, Encoded::End);
+                let is_last = matches!(encoded, Encoded::End | Encoded::Interrupted);
                 match self.to.try_send(encoded) {
                     Ok(()) if !is_last => continue,
                     Err(TrySendError::Full(encoded)) => self.waiting.push_front(encoded),

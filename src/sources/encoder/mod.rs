@@ -6,8 +6,11 @@
 //!
 //! Packets pass through a bounded channel one at a time. A full channel blocks the encoder, so the owner of the tracks decides how far
 //! ahead it runs.
+//!
+//! A song of the library is encoded on the computer that has its file: `remote` requests that, and `hosting` serves the request.
 
 pub(crate) mod album_level;
+pub(crate) mod hosting;
 mod opening;
 mod radio;
 mod remote;
@@ -15,10 +18,11 @@ mod remote;
 use std::path::Path;
 
 use crossbeam_channel::{Receiver, SendError, Sender, TryRecvError, bounded};
+use serde::{Deserialize, Serialize};
 
 use crate::base::address::{address_of, shown};
 use crate::sources::files::names::text_of;
-use crate::sources::item::{Item, Lookup};
+use crate::sources::item::{Item, Located};
 use lanradio_core::station::queue::Label;
 use lanradio_media::opus::EncoderConfig;
 use lanradio_media::picture::Picture;
@@ -31,7 +35,7 @@ use lanradio_wire::apart::Apart;
 use lanradio_wire::control::MAX_TEXT_BYTES;
 use lanradio_wire::{TrackId, clip};
 use opening::Opened;
-pub(crate) use opening::{open, open_item, open_whole};
+pub(crate) use opening::{can_open, open, open_item, open_whole};
 
 /// The capacity of an encoder's channel: 20 s, so that a sender that wakes every 20 ms never stalls the encoder.
 const CHANNEL_PACKETS: usize = 1_000;
@@ -68,7 +72,10 @@ pub enum Next {
 }
 
 /// A message from an encoder thread.
-#[derive(Debug)]
+///
+/// A hosted encoder's messages cross the network, so the order of the variants and their fields is part of the library's protocol. The
+/// variants that are never sent must come last.
+#[derive(Debug, Serialize, Deserialize)]
 pub enum Encoded {
     /// A new track begins.
     Track {
@@ -81,6 +88,7 @@ pub enum Encoded {
         /// Its album, which may be empty.
         album: String,
         /// Its artwork.
+        #[serde(skip)]
         artwork: Option<Picture>,
     },
     /// The next frame of the current track.
@@ -89,12 +97,6 @@ pub enum Encoded {
     Apart([TrackId; 2], Apart),
     /// The frames that join this track, the last of a loop, to the first.
     Lap([TrackId; 2], Apart),
-    /// The track's title has changed.
-    Title(Title),
-    /// The track is a radio, so nothing should wait for its end.
-    Endless,
-    /// There is no audio for now. Sending this lets the encoder notice that its receiver is gone.
-    Waiting,
     /// The file has been read to its end, and the encoder waits for [`Next`].
     Read,
     /// The track has no more frames.
@@ -112,6 +114,21 @@ pub enum Encoded {
     },
     /// The encoder has finished. This is its last message.
     End,
+    /// The next song is on another computer than the last one, and needs a new encoder. This is the last message.
+    #[serde(skip)]
+    Declined,
+    /// The computer that was encoding the current track has failed, so the song needs a new encoder. This is the last message.
+    #[serde(skip)]
+    Interrupted,
+    /// The track's title has changed.
+    #[serde(skip)]
+    Title(Title),
+    /// The track is a radio, so nothing should wait for its end.
+    #[serde(skip)]
+    Endless,
+    /// There is no audio for now. Sending this lets the encoder notice that its receiver is gone.
+    #[serde(skip)]
+    Waiting,
 }
 
 /// The handle of an encoder thread. The thread ends when the handle is dropped.
@@ -154,7 +171,7 @@ impl Encoder {
         }
     }
 
-    /// The encoder's messages. If the channel is closed before [`Encoded::End`], the thread has panicked.
+    /// The encoder's messages. If the channel is closed before a last message, such as [`Encoded::End`], the thread has panicked.
     pub fn encoded(&self) -> &Receiver<Encoded> {
         &self.encoded
     }
@@ -197,7 +214,17 @@ fn encode(
             text: format!("{}: {why}", name(&item.path)),
             skipped: true,
         };
-        match (encoding.open(&item), &mut sound) {
+        let opened = match opening::locate(&item) {
+            Ok(Located::Remote(host, file)) => {
+                let Some(sound) = sound else {
+                    return remote::relay((host, file), (track, item), encoding, next, to);
+                };
+                sound.finish(to)?;
+                return to.send(Encoded::Declined);
+            }
+            located => located.and_then(|located| encoding.open_located(located, &item)),
+        };
+        match (opened, &mut sound) {
             (Err(why), _) => to.send(Encoded::Unopened(format!("{}: {why}", name(&item.path))))?,
             (Ok(opened), Some(sound)) => {
                 sound.append(Track::new(track, &item, &opened), opened.source, to)?
@@ -258,7 +285,6 @@ struct Track {
     artist: String,
     album: String,
     artwork: Option<Picture>,
-    lookup: Option<Lookup>,
     file: Option<WatchedFile>,
     /// The number of packets sent so far.
     frames: u64,
@@ -275,19 +301,14 @@ impl Track {
             artist: label.artist.into(),
             album: listed_album.unwrap_or_else(|| label.album.into()),
             artwork: opening::artwork_of(item, &opened.source),
-            lookup: item.lookup.clone(),
             file: opened.file.clone(),
             frames: 0,
         }
     }
 
-    /// The message for a file whose computer or share has failed while it was read. The decoder's error would blame the file.
+    /// The message for a file whose disk or share has failed while it was read. The decoder's error would blame the file.
     fn loss(&self) -> Option<Encoded> {
-        let is_lost = self.file.as_ref().is_some_and(WatchedFile::is_lost)
-            || self
-                .lookup
-                .as_ref()
-                .is_some_and(|lookup| lookup.0.is_lost());
+        let is_lost = self.file.as_ref().is_some_and(WatchedFile::is_lost);
         let why = "its computer, disk or share does not respond";
         is_lost.then(|| Encoded::Lost(format!("{}: {why}", self.name)))
     }

@@ -1,12 +1,13 @@
 //! Opening of an item's audio and artwork, wherever its file is.
 
+use std::io::Cursor;
 use std::path::Path;
 use std::time::Duration;
 
-use super::{Encoding, album_level, is_stdin, remote};
+use super::{Encoding, album_level, is_stdin};
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
-use crate::sources::item::{Item, Located, Part, Stream};
+use crate::sources::item::{Item, Located, Part};
 use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
 use lanradio_media::source::{Source, Survey};
 use lanradio_media::source_error::SourceError;
@@ -26,7 +27,12 @@ pub(super) struct Opened {
 impl Encoding {
     /// Opens the part of an item that is to be played, at the right level. The error says why it cannot be played.
     pub(super) fn open(self, item: &Item) -> Result<Opened, String> {
-        match locate(item)? {
+        self.open_located(locate(item)?, item)
+    }
+
+    /// Like [`Encoding::open`], for an item that has been found.
+    pub(super) fn open_located(self, located: Located, item: &Item) -> Result<Opened, String> {
+        match located {
             Located::File(found) => {
                 let file = WatchedFile::new(&found.path);
                 Ok(Opened {
@@ -34,24 +40,16 @@ impl Encoding {
                     file: (!is_stdin(&found.path)).then_some(file),
                 })
             }
-            Located::Stream(stream) => Ok(Opened {
-                source: self.open_stream(stream, item)?,
-                file: None,
-            }),
+            Located::Copy(bytes) => {
+                let copy = Source::from_seekable(Cursor::new(bytes), "copy.opus");
+                let mut source = with_sound(copy.map_err(OpenError::from))?;
+                if let Some(part) = part_to_play(None, item) {
+                    source.limit_to(part.start, part.end);
+                }
+                Ok(Opened { source, file: None })
+            }
+            Located::Remote(..) => Err("its file is on another computer".into()),
         }
-    }
-
-    fn open_stream(self, stream: Stream, item: &Item) -> Result<Source, String> {
-        let part = part_to_play(stream.part.as_deref(), item);
-        let start = part.as_ref().map(|part| part.start).unwrap_or_default();
-        let mut source = with_sound(remote::open(stream.reader, &stream.name, item, start))?;
-        if let Some(survey) = stream.survey.filter(|_| self.levels) {
-            level(&mut source, item, stream.part.is_some(), survey);
-        }
-        if let Some(part) = part {
-            source.limit_to(part.start, part.end);
-        }
-        Ok(source)
     }
 
     /// Opens the `file` of an `item` that has been found for the `queued` one.
@@ -93,17 +91,17 @@ fn level(source: &mut Source, item: &Item, is_part: bool, survey: impl FnOnce() 
     });
 }
 
-/// Opens the whole file of an item; see [`open`].
-pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
-    match locate(item)? {
-        Located::File(found) => open_whole(&WatchedFile::new(&found.path), &found),
-        Located::Stream(stream) => with_sound(remote::open(
-            stream.reader,
-            &stream.name,
-            item,
-            Duration::ZERO,
-        )),
+/// Whether an item can be played now, here or from another computer.
+pub(crate) fn can_open(item: &Item) -> bool {
+    match locate(item) {
+        Ok(Located::File(found)) => open_item(&found).is_ok(),
+        other => other.is_ok(),
     }
+}
+
+/// Opens the whole file of an item on this computer; see [`open`].
+pub(crate) fn open_item(item: &Item) -> Result<Source, String> {
+    open_whole(&WatchedFile::new(&item.path), item)
 }
 
 /// Opens all of `file`, which is that of `item`.
@@ -148,11 +146,12 @@ fn part_to_play(song: Option<&Part>, item: &Item) -> Option<Part> {
         return song.cloned();
     }
     let mut part = song.cloned().unwrap_or_default();
-    part.start += FRAME * u32::try_from(item.first_frame + 1).unwrap_or(u32::MAX);
+    part.start += FRAME * u32::try_from(item.first_frame.saturating_add(1)).unwrap_or(u32::MAX);
     Some(part)
 }
 
-fn locate(item: &Item) -> Result<Located, String> {
+/// Finds the file of an item. The error says why there is none.
+pub(super) fn locate(item: &Item) -> Result<Located, String> {
     match &item.lookup {
         Some(lookup) => lookup
             .0

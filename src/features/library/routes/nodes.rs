@@ -15,11 +15,11 @@ use serde::Deserialize;
 use super::{LocalLibrary, READ_TIMEOUT, start_rescan};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
+use crate::api::http::body;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, json, refused};
 use crate::api::request::Done;
-use crate::features::library::service::serving::{self, Piece};
-use crate::features::library::service::{SiteLibrary, artwork, lasting};
+use crate::features::library::service::{SiteLibrary, artwork, finding, lasting, serving};
 use lanradio_catalog::{FolderIndexId, SongId};
 
 const MEMBERS_ONLY: &str = "only the site's computers can use this path; see GET /api/v1/library";
@@ -46,8 +46,8 @@ pub(super) fn routes() -> Router {
         .route("/library/manifest", get(manifest))
         .route("/library/volumes/{id}", get(index))
         .route("/library/former", get(former))
-        .route("/library/songs/{id}", get(describe))
-        .route("/library/songs/{id}/file", get(file))
+        .route("/library/songs/{id}", get(check))
+        .route("/library/encoders/{id}", post(encode))
         .route("/library/songs/{id}/survey", get(survey))
         .route("/library/songs/{id}/cover", get(artwork))
         .route("/library/songs/{id}/cover-version", get(artwork_version))
@@ -108,20 +108,23 @@ async fn former(ForMember(library): ForMember) -> Response {
     serve(library, BLOCKS, |library| Ok(serving::former(library))).await
 }
 
-async fn describe(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
-    let read = move |library: &_| Ok(serde_json::to_vec(&serving::describe(library, id)?)?);
-    serve(library, JSON, read).await
+async fn check(ForMember(library): ForMember, Path(id): Path<SongId>) -> Response {
+    let read = move |library: &_| serving::readable(library, id).map(|_| Vec::new());
+    serve(library, BLOCKS, read).await
 }
 
-async fn file(
+async fn encode(
     ForMember(library): ForMember,
-    Path(id): Path<SongId>,
-    Query(piece): Query<Piece>,
+    client: RouteClient,
+    Path(id): Path<u64>,
+    request: Body,
 ) -> Response {
-    serve(library, BLOCKS, move |library| {
-        serving::read(library, id, piece)
-    })
-    .await
+    let limits = client.shared.limits;
+    let Ok(request) = body::read(request, limits.body_bytes, limits.idle).await else {
+        return refused(ErrorCode::InvalidRequest, "cannot read the request body");
+    };
+    let respond = move |library: &_| finding::encode(library, id, &request);
+    serve(library, BLOCKS, respond).await
 }
 
 async fn survey(

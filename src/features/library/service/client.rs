@@ -21,6 +21,10 @@ const FORMER_TIMEOUT: Duration = Duration::from_secs(15);
 const INDEX_BYTES_PER_SECOND: u32 = 8 << 20;
 /// How long a folder index may make no progress. A slow computer takes seconds to serialise and sign a large one.
 const INDEX_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a request to an encoder may make no progress. The node responds within a second, whatever its disk does.
+const ENCODER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest response of an encoder. Its packets and a lap come to less at the highest bitrate.
+const MAX_ENCODED_BYTES: usize = 1 << 20;
 
 /// A connection to one node's library API.
 pub(super) struct Holder {
@@ -43,6 +47,16 @@ impl Holder {
     /// A second connection to the same node.
     pub(super) fn another(&self) -> Holder {
         Holder::new(&self.shared, self.addr)
+    }
+
+    pub(super) fn is_same_node(&self, other: &Holder) -> bool {
+        self.addr == other.addr
+    }
+
+    /// Sends a request to one of the node's encoders.
+    pub(super) fn encode(&mut self, encoder: u64, body: Vec<u8>) -> Result<Vec<u8>, FetchError> {
+        let path = format!("encoders/{encoder}");
+        self.request(&path, Some(body), MAX_ENCODED_BYTES, ENCODER_TIMEOUT)
     }
 
     /// Fetches `/library/{path}`.

@@ -4,14 +4,13 @@
 //! timeout, a node is therefore not asked for that folder index's songs until a thread has found that it answers again.
 
 use std::collections::BTreeSet;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::SiteLibrary;
 use super::client::Holder;
 use super::manifest::Manifest;
-use crate::api::code::ErrorCode;
 use crate::network::http_client::FetchError;
 use lanradio_catalog::{FolderIndexId, SongId};
 use lanradio_sys::clock::Clock;
@@ -21,6 +20,8 @@ use lanradio_sys::thread;
 pub(super) const DISK_TIMEOUT: Duration = Duration::from_secs(8);
 /// A request that fails after this long has timed out. It is less than the timeout, which another clock measures.
 const TIMED_OUT_AFTER: Duration = Duration::from_secs(7);
+/// The longest response to a check.
+const MAX_CHECK_BYTES: usize = 1_024;
 
 /// The folder indexes, each with its node, for which a request has timed out.
 pub(super) type Hanging = BTreeSet<(SocketAddr, FolderIndexId)>;
@@ -72,39 +73,18 @@ pub(super) fn holders(library: &SiteLibrary, is_holder: impl Fn(&Manifest) -> bo
 }
 
 impl Offering {
-    /// Fetches something that the node's disk should deliver at once. The error is `TimedOut` if the node or its share hangs.
-    ///
-    /// `probe` is the smallest request that needs the same disk. A slow link still answers that.
-    pub(super) fn get(
-        &mut self,
-        path: &str,
-        probe: &str,
-        limit_bytes: usize,
-    ) -> io::Result<Vec<u8>> {
-        let (result, has_timed_out) = timed_get(&mut self.holder, path, limit_bytes);
+    /// Asks the node whether it can read its file now.
+    pub(super) fn check(&mut self) -> io::Result<()> {
+        let (result, has_timed_out) = timed_check(&mut self.holder, self.file);
         if has_timed_out {
-            self.avoid_until_it_answers(probe.to_owned(), limit_bytes);
+            self.avoid_until_it_answers();
         }
-        result.map_err(|error| {
-            let has_refused_for_its_disk = matches!(
-                error,
-                FetchError::Refused {
-                    code: Some(ErrorCode::Timeout),
-                    ..
-                }
-            );
-            let kind = if has_timed_out || has_refused_for_its_disk {
-                ErrorKind::TimedOut
-            } else {
-                ErrorKind::Other
-            };
-            io::Error::new(kind, error)
-        })
+        result.map_err(io::Error::other)
     }
 
-    /// Repeats a request on a thread, for as long as it times out and the node still offers the folder index.
-    fn avoid_until_it_answers(&self, path: String, limit_bytes: usize) {
-        let offer = self.offer;
+    /// Repeats the check on a thread, for as long as it times out and the node still offers the folder index.
+    fn avoid_until_it_answers(&self) {
+        let (offer, file) = (self.offer, self.file);
         if !set_hanging(&self.library, offer, true) {
             return;
         }
@@ -116,7 +96,7 @@ impl Offering {
                 let mut peers = snapshot.peers.iter();
                 peers.any(|(addr, manifest)| *addr == offer.0 && manifest.offers(offer.1))
             };
-            while is_offered() && timed_get(&mut holder, &path, limit_bytes).1 {}
+            while is_offered() && timed_check(&mut holder, file).1 {}
             set_hanging(&library, offer, false);
         };
         if thread::spawn("library probe", probe).is_err() {
@@ -157,15 +137,11 @@ fn set_hanging(library: &SiteLibrary, offer: (SocketAddr, FolderIndexId), hangs:
     shared.is_some_and(|shared| shared.hanging.send_if_modified(change))
 }
 
-/// The result of a request, and whether it has timed out.
-fn timed_get(
-    holder: &mut Holder,
-    path: &str,
-    limit_bytes: usize,
-) -> (Result<Vec<u8>, FetchError>, bool) {
+/// The result of a file's check, and whether it has timed out.
+fn timed_check(holder: &mut Holder, file: SongId) -> (Result<(), FetchError>, bool) {
     let clock = Clock::new();
     let began = clock.now();
-    let result = holder.get(path, limit_bytes, DISK_TIMEOUT);
+    let result = holder.get(&format!("songs/{file}"), MAX_CHECK_BYTES, DISK_TIMEOUT);
     let has_timed_out = result.is_err() && clock.now().since(began) >= TIMED_OUT_AFTER;
-    (result, has_timed_out)
+    (result.map(drop), has_timed_out)
 }

@@ -15,7 +15,7 @@ pub(crate) mod artwork;
 mod client;
 mod clones;
 pub(crate) mod files;
-mod finding;
+pub(crate) mod finding;
 mod followed;
 mod holders;
 pub(crate) mod lasting;
@@ -45,6 +45,7 @@ use crate::base::key::passphrase::Passphrase;
 use crate::base::storage::{SharedFolder, StorageError};
 use crate::features::resident::holdings::ReadCopy;
 use crate::network::http_client::Home;
+use crate::sources::encoder::hosting::Hosted;
 use crate::sources::files::names::text_of;
 use crate::sources::item::Item;
 use crate::sources::upload::spool::Spool;
@@ -207,6 +208,7 @@ struct Shared {
     readers: Arc<Semaphore>,
     artwork_readers: Arc<Semaphore>,
     hanging: watch::Sender<holders::Hanging>,
+    hosted: Hosted,
 }
 
 impl SiteLibrary {
@@ -305,6 +307,7 @@ impl SiteLibrary {
             readers: Arc::new(Semaphore::new(MAX_READERS)),
             artwork_readers: Arc::new(Semaphore::new(MAX_READERS)),
             hanging: watch::Sender::default(),
+            hosted: Hosted::default(),
         });
         let worker = LibraryWorker::new(config, Arc::clone(&shared), inbox);
         let shared = Some(shared);

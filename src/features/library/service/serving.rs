@@ -2,13 +2,10 @@
 //!
 //! A file is named only by its song's id, and is checked against its offered folder each time it is opened.
 
-use std::fs::File;
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
-use std::path::Path;
-use std::time::{Duration, UNIX_EPOCH};
+use std::io::{self, ErrorKind};
+use std::time::Duration;
 
 use crossbeam_channel::bounded;
-use serde::{Deserialize, Serialize};
 
 use super::{Output, SiteLibrary};
 use crate::features::library::scan::{self, Root};
@@ -19,72 +16,19 @@ use lanradio_core::resume::stored_song::StoredSong;
 use lanradio_media::ogg_export::OggOpus;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Survey;
-use lanradio_sys::shares;
-use lanradio_sys::system::files::never_waiting;
+use lanradio_sys::shares::{self, WatchedFile};
 
-/// The most bytes of a file in one response.
-pub(super) const MAX_PIECE_BYTES: u64 = 1 << 20;
-/// A piece is read in steps of this size, so that a slow share does not pass for one that hangs.
-const STEP_BYTES: u64 = 64 << 10;
 /// How long the node's thread may take to hand out a copy.
 const COPY_WITHIN: Duration = Duration::from_secs(2);
 
-/// What another node needs to know in order to play a file.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Description {
-    /// The file's length.
-    pub(super) bytes: u64,
-    /// Changes with the file, so that pieces of two versions are never joined.
-    pub(super) version: u64,
-    /// The file's extension, which helps to guess the format.
-    pub(super) extension: String,
-    /// The start and the end of the song, if it is a track of a cue sheet.
-    pub(super) part: Option<(Duration, Option<Duration>)>,
-}
-
-/// A range of one version of a file.
-#[derive(Clone, Copy, Debug, Deserialize)]
-pub(crate) struct Piece {
-    pub(super) version: u64,
-    pub(super) from: u64,
-    pub(super) bytes: u64,
-}
-
-/// Describes a song's file.
-pub(crate) fn describe(library: &SiteLibrary, song: SongId) -> io::Result<Description> {
+/// This process's file of a song, if it can be read now. A share that hangs may still know its files' names, so only a read shows that.
+pub(crate) fn readable(library: &SiteLibrary, song: SongId) -> io::Result<Item> {
     let item = local(library, song)?;
-    let (bytes, version) = shares::run(&item.path, |path| {
-        open(path).map(|(_, bytes, version)| (bytes, version))
-    })?;
-    // Take the extension from the library path, because the real file may have no name, as with an upload.
-    let path = library.catalog().song(song).map(|song| song.path());
-    let extension = path.and_then(|path| Some(Path::new(&path).extension()?.to_str()?.to_owned()));
-    Ok(Description {
-        bytes,
-        version,
-        extension: extension.unwrap_or_default(),
-        part: item.part.map(|part| (part.start, part.end)),
-    })
+    WatchedFile::new(&item.path).check()?;
+    Ok(item)
 }
 
-/// Reads a piece of a song's file. It is shorter than was asked for only at the end, or beyond the limit for one response.
-pub(crate) fn read(library: &SiteLibrary, song: SongId, piece: Piece) -> io::Result<Vec<u8>> {
-    shares::run(&local(library, song)?.path, move |path| {
-        let (mut file, length, version) = open(path)?;
-        if version != piece.version {
-            return Err(io::Error::other("the file has changed"));
-        }
-        file.seek(SeekFrom::Start(piece.from.min(length)))?;
-        let mut bytes = Vec::new();
-        let mut rest = file.take(piece.bytes.min(MAX_PIECE_BYTES));
-        while rest.by_ref().take(STEP_BYTES).read_to_end(&mut bytes)? > 0 {
-            shares::step();
-        }
-        Ok(bytes)
-    })
-}
-
-/// Measures a song's loudness, as one of `among` tracks of an album. Its many small reads would take too long over the network.
+/// Measures a song's loudness, as one of `among` tracks of an album.
 pub(crate) fn survey(
     library: &SiteLibrary,
     song: SongId,
@@ -176,18 +120,6 @@ pub(crate) fn former(library: &SiteLibrary) -> Vec<u8> {
     let snapshot = library.snapshot();
     let former = snapshot.catalog.former();
     former.only(|id| snapshot.wanted.contains(&id)).to_bytes()
-}
-
-/// A file, its length and its version.
-fn open(path: &Path) -> io::Result<(File, u64, u64)> {
-    let file = never_waiting().read(true).open(path)?;
-    let metadata = file.metadata()?;
-    let modified = metadata
-        .modified()
-        .ok()
-        .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
-    let version = modified.unwrap_or_default().as_nanos() as u64 ^ metadata.len().rotate_left(32);
-    Ok((file, metadata.len(), version))
 }
 
 /// Encodes a song as a standalone Ogg Opus file. Its joints replace the beginning and complete the end.

@@ -333,6 +333,12 @@ impl MusicSource {
                 }
                 return false;
             }
+            // The scheduler starts another encoder, which looks for the file again.
+            (Encoded::Declined, _) => return false,
+            (Encoded::Interrupted, _) => {
+                self.abandon(active, member);
+                return false;
+            }
             (Encoded::Problem { text, skipped }, _) => {
                 self.handle_problem(active, text, skipped, member)
             }
@@ -419,7 +425,7 @@ impl MusicSource {
         }
     }
 
-    /// Ends an encoding whose song was skipped or removed, or that has fallen behind its radio.
+    /// Ends an encoding whose song was skipped or removed, that has fallen behind its radio, or whose computer has failed.
     fn abandon(&mut self, active: &ActiveEncoder, member: &mut Member) {
         let Some((song, encoding)) = active.current else {
             return;

@@ -91,6 +91,22 @@ fn a_listener_founds_a_station_for_its_picks_and_plays_them_whole() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn song_continues_where_it_is_when_the_computer_that_encodes_it_restarts() {
+    for seconds in [5.0, 30.0] {
+        let (mut world, _, bar) = rooms(3_600);
+        world.pick(bar, &["a", "b"], When::End);
+        world.run(seconds);
+        world.disk.interrupt();
+        world.run(10.0);
+        let runs = world[bar].runs();
+        assert!(matches!(runs[..], [("a", 0, _)]), "{runs:?}");
+        assert!(is_playing(&world, bar, "a"));
+        assert_eq!(world.titles(bar), ["a*", "b"]);
+    }
+}
+
+#[test]
 fn picks_go_next_before_a_song_or_at_the_end_in_their_order() {
     let (mut world, hall, bar, sender) = on_air(60, &flags());
     let porch = world.listen("porch", &no_standby());

@@ -36,7 +36,7 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("get", "/library/former"),
     ("get", "/library/songs/{id}"),
     ("get", "/library/songs/{id}/cover-version"),
-    ("get", "/library/songs/{id}/file"),
+    ("post", "/library/encoders/{id}"),
     ("get", "/library/songs/{id}/survey"),
     ("get", "/library/songs/{id}/cover"),
     ("get", "/library/songs/{id}/copy"),
