@@ -114,7 +114,7 @@ pub(in crate::cli) enum ScheduleAction {
     /// Import holidays and other special days from a calendar.
     #[command(before_help = examples(&[
         ("schedule holidays district.ics --dry-run", "see what would change"),
-        ("schedule holidays district.ics", "import its events"),
+        ("schedule holidays district.ics", "asks which are holidays"),
         (r#"schedule holidays district.ics --map "Early Dismissal=short""#, ""),
     ]))]
     Holidays(CalendarArgs),
@@ -332,7 +332,9 @@ pub(in crate::cli) struct CalendarArgs {
         env = "LANRADIO_SCHEDULE_DRY_RUN"
     )]
     pub dry_run: bool,
-    /// The day type of the titles that are not mapped, or ignore (default: as last time, or else holiday).
+    /// The day type of the titles that are not mapped, or ignore.
+    ///
+    /// Without it, no title becomes a holiday unless you say so: a terminal asks about each, and a script's import is refused.
     #[arg(
         id = "schedule_type",
         long = "type",

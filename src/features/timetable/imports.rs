@@ -44,7 +44,8 @@ pub(crate) struct CalendarQuery {
     /// A random number of up to 16 hexadecimal digits. A command that is repeated with the same id is carried out once.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
-    /// The day type of the titles without a choice, or `ignore`. By default, that of the calendar's last import, or else `holiday`.
+    /// The day type of the titles without a choice, or `ignore`. By default, that of the calendar's last import, unless it is `holiday`.
+    /// An import that leaves a title undecided is refused.
     pub(crate) r#type: Option<String>,
     /// A choice to remember: `TITLE=TYPE`, `TITLE=ignore`, or `TITLE=` to forget one. This parameter may be repeated.
     pub(crate) map: Vec<String>,
@@ -106,6 +107,8 @@ pub(crate) struct CalendarTitle {
     pub(crate) r#type: String,
     /// Whether somebody has chosen that for this title.
     pub(crate) chosen: bool,
+    /// Whether the import is refused until `map` or `type` settles this title. The preview shows what a holiday would do.
+    pub(crate) undecided: bool,
     /// The dates and ranges of its events. There are none if the events are all faulty, cancelled or too short.
     pub(crate) days: Vec<String>,
 }
@@ -131,6 +134,7 @@ impl CalendarImport {
             title: one.title,
             r#type: one.choice.to_string(),
             chosen: one.is_chosen,
+            undecided: one.is_undecided,
             days: one.days.iter().map(ToString::to_string).collect(),
         });
         let silenced = plan.silenced.into_iter().map(|one| SilencedDays {

@@ -66,7 +66,7 @@ fn two_rooms_guide_leads_to_music_that_outlasts_its_sender() {
 #[ignore = "slow"]
 fn school_guide_leads_to_bells_in_every_room() {
     let mut building = Building::new(&["Office", "Upstairs", "Gym"]);
-    let calendar = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Founders' day\nDTSTART;VALUE=DATE:20970305\nEND:VEVENT\nEND:VCALENDAR\n";
+    let calendar = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Half term\nDTSTART;VALUE=DATE:20970305\nEND:VEVENT\nEND:VCALENDAR\n";
     fs::write(building.studio.path("holidays.ics"), calendar).unwrap();
     building.follow("docs/start/school.md");
 

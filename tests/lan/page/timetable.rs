@@ -159,7 +159,8 @@ fn files_are_imported_and_a_bad_row_is_named() {
     phone.tap("Special days");
     phone.tap("Import holidays");
     choose(&phone, "holidays.ics", &calendar);
-    phone.wait("$('#titles select')");
+    phone.wait("$('#titles select')?.value === ''");
+    phone.set("#titles select", "holiday");
     phone.save();
     phone.shows("#special-days b", &["<u>Break"]);
     phone.visit(&format!("{}/#/timetable/week/2099-02-25", hall.page()));
@@ -230,6 +231,8 @@ fn calendar_is_previewed_and_its_titles_are_mapped() {
     phone.tap("Import holidays");
     choose_file(&studio, &phone, "term.ics", &calendar);
     phone.shows("#titles .choice b", &["<u>Break", "Photos", "A Day"]);
+    phone.wait("$$('#titles select').every(list => list.value === '' && list.required)");
+    phone.set("[name=type]", "holiday");
     let lost = [2, 3, 4].map(|day| format!("{day} Mar 2099No bells on 1 day"));
     phone.shows("#titles .choice small", &[&lost[0], &lost[1], &lost[2]]);
     phone.wait("!$('dialog .alert, #silenced-days')");

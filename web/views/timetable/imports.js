@@ -204,7 +204,9 @@ function CalendarForm({ schedule }) {
   );
   const types = new Set([...dayTypesOf(schedule), ...(preview?.titles.map(title => title.type) ?? [])]);
   const options = [...[...types].filter(type => type !== IGNORE).map(type => [type, typeName(type)]), [IGNORE, 'Ignore']];
-  const row = (/** @type {CalendarTitle} */ { title, type, days }) => {
+  // The node keeps the default of the calendar's last import, unless that would make holidays.
+  const lastType = preview && preview.type !== 'holiday' && !type ? preview.type : '';
+  const row = (/** @type {CalendarTitle} */ { title, type, undecided, days }) => {
     if (!days.length) return html`<li key=${title}>${words(titled(title), 'Left out')}</li>`;
     const isTyped = typed.includes(title);
     const withChoice = (/** @type {string} */ choice) => new Map(choices).set(title, choice);
@@ -215,12 +217,14 @@ function CalendarForm({ schedule }) {
           : { choices: withChoice(choice), typed: typed.filter(other => other !== title) },
       );
     const lost = preview?.silenced.flatMap(({ label, dates }) => (isSameName(label, title) ? dates : [])).length ?? 0;
-    const effect = lost > 0 && html`<span class="effect">${schedule.words.none} on ${count(lost, 'day')}</span>`;
+    const condition = undecided ? ' if it is a holiday' : '';
+    const effect = lost > 0 && html`<span class="effect">${schedule.words.none} on ${count(lost, 'day')}${condition}</span>`;
     return html`<li key=${title}>
       <div class="choice">
         ${words(titled(title), [rangeOf(days), effect])}
-        <select name="title:${title}" aria-label=${titled(title)} value=${isTyped ? NEW_TYPE : (choices.get(title) ?? type)}
-          onChange=${withValue(choose)}>
+        <select name="title:${title}" aria-label=${titled(title)} required
+          value=${isTyped ? NEW_TYPE : (choices.get(title) ?? (undecided ? '' : type))} onChange=${withValue(choose)}>
+          <option value="" disabled hidden>Choose…</option>
           ${[...options, [NEW_TYPE, 'Another kind…']].map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}
         </select>
       </div>
@@ -239,10 +243,10 @@ function CalendarForm({ schedule }) {
     ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...unchosen }))}
     ${select(
       'Unless you choose otherwise, its events become',
-      type || (preview?.type ?? 'holiday'),
+      type || lastType,
       type => set({ type }),
       'type',
-      options,
+      lastType ? options : [['', 'Choose for each title'], ...options],
     )}
     ${status}
     ${

@@ -15,10 +15,13 @@ use crate::edits::DayChanges;
 use crate::ics::{Contents, State};
 use crate::origins::{Assignment, Choice, Mapping, Origin, Source, title_key};
 use crate::precedence::combine;
-use crate::refusal::quoted;
+use crate::refusal::{Refusal, quoted};
 use crate::table::Timetable;
 use recognition::{Identity, uid_hash};
 pub use school_days::Silenced;
+
+/// The most undecided titles that a refusal names.
+const MAX_NAMED_TITLES: usize = 8;
 
 /// What the user says about a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +30,7 @@ pub struct Options {
     pub name: Option<String>,
     /// The file's name, which serves for a calendar that has no other.
     pub file_name: Option<String>,
-    /// What the titles without a choice stand for. By default, what they did at the calendar's last import, or else a holiday.
+    /// What the titles without a choice stand for. By default, what they did at the calendar's last import, unless that is a holiday.
     pub default: Option<Choice>,
     /// New choices for titles.
     pub mappings: Vec<Mapping>,
@@ -63,6 +66,8 @@ pub struct Title {
     pub choice: Choice,
     /// Whether somebody has chosen that for this title.
     pub is_chosen: bool,
+    /// Whether the user has yet to choose. The plan then shows what a holiday would do, and fails [`Plan::check`].
+    pub is_undecided: bool,
     /// The whole days of its events. It has none if they are all faulty, cancelled or too short.
     pub days: BTreeSet<Days>,
 }
@@ -72,6 +77,9 @@ impl Plan {
     pub fn new(table: &Timetable, file: &Contents, options: Options, today: Option<Date>) -> Plan {
         let today = today.unwrap_or(Date::MIN);
         let identity = Identity::of(table, file, &options, today);
+        // A holiday that was the default last time says nothing about a new event, which may be a term.
+        let is_guess = options.default.is_none()
+            && matches!(&identity.default, Choice::Type(day_type) if day_type.is_holiday());
         let titles = titles(table, file, &options.mappings, &identity.default);
         let earlier = Earlier::new(file, &titles, &identity, today);
         let (replaced, staying): (Vec<_>, Vec<_>) = table
@@ -94,6 +102,9 @@ impl Plan {
             warnings.push(format!("this calendar does not fit: {refusal}"));
         }
         let mut titles = Vec::from_iter(titles.into_values());
+        if is_guess {
+            mark_undecided(&mut titles, table);
+        }
         titles.sort_by_key(|title| (title.days.is_empty(), title.days.first().copied()));
         Plan {
             is_known: !identity.earlier.is_empty(),
@@ -105,6 +116,26 @@ impl Plan {
             warnings,
             changes,
         }
+    }
+
+    /// Checks that the import may be carried out. Only the user makes a day silent.
+    ///
+    /// # Errors
+    /// If a title is undecided.
+    pub fn check(&self) -> Result<(), Refusal> {
+        let undecided = Vec::from_iter(self.titles.iter().filter(|title| title.is_undecided));
+        if undecided.is_empty() {
+            return Ok(());
+        }
+        let (named, more) = undecided.split_at(undecided.len().min(MAX_NAMED_TITLES));
+        let mut titles = listed(named.iter().map(|one| quoted(&one.title)));
+        if !more.is_empty() {
+            titles += &format!(" and {} more, which a dry run lists", more.len());
+        }
+        Err(Refusal::Invalid(format!(
+            "choose whether these events are holidays: {titles}; give each --map \"TITLE=holiday\" or --ignore TITLE, or make them all \
+             holidays with --type holiday (in the API: map=TITLE=holiday, map=TITLE=ignore or type=holiday)"
+        )))
     }
 
     /// The day types that the calendar's days get.
@@ -212,11 +243,24 @@ fn titles(table: &Timetable, file: &Contents, mappings: &[Mapping], default: &Ch
             title: item.title.clone(),
             choice: chosen.unwrap_or(default).clone(),
             is_chosen: chosen.is_some(),
+            is_undecided: false,
             days: BTreeSet::new(),
         });
         title.days.extend(&item.days);
     }
     titles
+}
+
+/// Marks the titles without a choice, except those whose days are all holidays with that title already.
+fn mark_undecided(titles: &mut [Title], table: &Timetable) {
+    let stored = table.assignments.iter().map(|one| &one.day);
+    let holidays = stored.filter(|day| day.day_type.is_holiday());
+    let holidays = BTreeSet::from_iter(holidays.map(|day| (title_key(&day.label), day.days)));
+    for title in titles.iter_mut().filter(|title| !title.is_chosen) {
+        let key = title_key(&title.title);
+        let is_new = |days: &Days| !holidays.contains(&(key.clone(), *days));
+        title.is_undecided = title.days.iter().any(is_new);
+    }
 }
 
 /// The file's special days. Those of rarer titles come first, so that an early dismissal beats the A day on the same date.

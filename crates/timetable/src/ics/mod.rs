@@ -32,8 +32,6 @@ const MAX_RANGES: usize = 10 * MAX_SPECIAL_DAYS;
 const YEARS: i16 = 3;
 /// Without a trusted time, those years are counted from this date.
 const EARLIEST_TODAY: Date = date(2026, 1, 1);
-/// An event longer than this may be a term, which school calendars list beside their holidays.
-const LONG_DAYS: i32 = 35;
 /// The maximum number of events that a warning names.
 const NAMED_EVENTS: usize = 3;
 /// The maximum number of faulty events that get a warning of their own.
@@ -119,7 +117,6 @@ pub fn read(file: &[u8], decode: fn(&[u8]) -> String, place: &Place) -> Result<C
 /// The kind of warning that an event gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Remark {
-    Long,
     Unsupported,
     Endless,
     Partial,
@@ -242,9 +239,6 @@ impl<'a> Reader<'a> {
         } else if covered.iter().any(|one| one.has_partial_days) {
             self.remark(Remark::Partial, event);
         }
-        if extent.further_days() >= LONG_DAYS {
-            self.remark(Remark::Long, event);
-        }
         let current = covered.into_iter().filter(|one| one.last >= self.today);
         current
             .map(|one| Days::Dates(one.first, one.last))
@@ -288,11 +282,6 @@ impl<'a> Reader<'a> {
             names += &format!(" and {} more", events.len() - NAMED_EVENTS);
         }
         match remark {
-            Remark::Long => {
-                format!(
-                    "Check that these long events are not terms, and ignore any that is: {names}."
-                )
-            }
             Remark::Unsupported => format!(
                 "Only the first date is imported, because the kind of repetition is not supported: {names}."
             ),

@@ -109,13 +109,7 @@ fn events_that_are_left_out_are_named_in_warnings() {
         days(&holidays),
         "2026-12-23..2027-01-01 2027-01-04..2027-03-26 2027-04-01"
     );
-    let named = [
-        "Spring term",
-        "Odd",
-        "\"Concert\" (line 2)",
-        "Trip",
-        "Autumn",
-    ];
+    let named = ["Odd", "\"Concert\" (line 2)", "Trip", "Autumn"];
     assert_eq!(holidays.warnings.len(), named.len());
     for (warning, name) in holidays.warnings.iter().zip(named) {
         assert!(warning.contains(name), "{warning}");

@@ -117,6 +117,37 @@ fn assert_says(warnings: &[String], words: &[&str]) {
 }
 
 #[test]
+fn only_the_user_makes_a_title_a_holiday() {
+    let undecided = |plan: Plan| {
+        let titles = plan.titles.iter().filter(|one| one.is_undecided);
+        let titles = Vec::from_iter(titles.map(|one| one.title.clone()));
+        assert_eq!(plan.check().is_ok(), titles.is_empty());
+        titles.join(",")
+    };
+    let mut site = school();
+    let term = "t,Summer term,20270407,82";
+    let events = [BREAK, term, "c,Concert,20270309T190000,0"];
+    for (words, expected) in [
+        (&[][..], "Spring break,Summer term"),
+        (&["summer term=ignore"], "Spring break"),
+        (&["Spring break=holiday", "Summer term=ignore"], ""),
+        (&["type:holiday"], ""),
+        (&["type:ignore"], ""),
+    ] {
+        assert_eq!(undecided(plan(&site, &events, words)), expected);
+    }
+    let refusal = plan(&site, &events, &[]).check().unwrap_err().to_string();
+    assert_says(&[refusal], &["Summer term", "--map", "--ignore", "--type"]);
+
+    // The default of the last import settles only the days that it has stored.
+    import(&mut site, &[BREAK], &["type:holiday"]);
+    assert_eq!(undecided(plan(&site, &[BREAK], &[])), "");
+    assert_eq!(undecided(plan(&site, &events, &[])), "Summer term");
+    import(&mut site, &events, &["Summer term=ignore"]);
+    assert_eq!(undecided(plan(&site, &events, &[])), "");
+}
+
+#[test]
 fn plan_lists_each_title_and_each_school_day_that_loses_its_bells() {
     let mut site = school();
     site.assign("holiday", "2027-03-15");

@@ -62,11 +62,17 @@ pub(super) fn sheet(client: &mut CommandClient<'_>, task: &Sheet) -> Result<Stri
 /// Imports a calendar, and returns what the command prints.
 pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result<String, AppError> {
     let bytes = read(&task.file, ics::MAX_BYTES)?;
-    let query = CalendarQuery {
+    let mut query = CalendarQuery {
         file: Some(name_of(&task.file)).filter(|name| name != "-"),
         zone: zone_name(),
         ..task.query
     };
+    if !query.dry_run && stdin_is_terminal() {
+        let choices = ask_choices(client, &query, &bytes);
+        query
+            .map
+            .extend(choices.map_err(|error| cannot_import(&task.file, &error))?);
+    }
     let endpoint = if query.dry_run {
         PREVIEW_HOLIDAYS
     } else {
@@ -77,6 +83,9 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
     let summary = previews::calendar_summary(&import);
     if query.dry_run {
         client.note(&summary);
+        if import.titles.iter().any(|title| title.undecided) {
+            client.note("the import asks about the undecided titles, which count as holidays here; --map, --ignore or --type settles them");
+        }
         client.warn_of(&import.edit.warnings);
     } else {
         client.note(&format!(
@@ -85,6 +94,25 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
         warn_of_edit(client, &import.edit);
     }
     Ok(printed(&import, task.as_json, previews::calendar))
+}
+
+/// Asks the user about each undecided title of a calendar, and returns the choices as `TITLE=CHOICE`.
+fn ask_choices(
+    client: &mut CommandClient<'_>,
+    query: &CalendarQuery,
+    bytes: &[u8],
+) -> Result<Vec<String>, AppError> {
+    let preview = client.upload(PREVIEW_HOLIDAYS, query, bytes.to_vec())?;
+    let signals = &client.transport.system.signals;
+    let undecided = preview.titles.iter().filter(|title| title.undecided);
+    let choices = undecided.map(|title| {
+        let is_holiday = question::decide(&previews::holiday_question(title), signals)?;
+        let choice = if is_holiday { "holiday" } else { "ignore" };
+        Some(format!("{}={choice}", title.title))
+    });
+    choices.collect::<Option<_>>().ok_or_else(|| {
+        refusal("a question was not answered, so nothing has changed; --map \"TITLE=TYPE\", --ignore TITLE or --type TYPE answers it in advance")
+    })
 }
 
 /// Sends the sounds and then the spreadsheet. The sounds that the site did not have are added to `stored`.

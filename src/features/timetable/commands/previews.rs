@@ -3,6 +3,7 @@
 use super::tables::{self, count, line, table};
 use crate::features::timetable::imports::{CalendarImport, CalendarTitle, SheetImport};
 use crate::features::timetable::report::{Done, Rule};
+use lanradio_sys::terminal::sanitize;
 
 /// The most dates and ranges that are listed beside a title.
 const MAX_TITLE_DAYS: usize = 3;
@@ -91,19 +92,33 @@ pub(super) fn calendar(import: &CalendarImport) -> String {
     ])
 }
 
+/// The question about an undecided title.
+pub(super) fn holiday_question(title: &CalendarTitle) -> String {
+    let days = days_of(title);
+    sanitize(&format!(
+        "Is \"{}\" ({days}) a holiday, without bells?",
+        titled(&title.title)
+    ))
+}
+
 fn title_row(title: &CalendarTitle) -> [String; 3] {
     let fate = match &*title.r#type {
         _ if title.days.is_empty() => "left out".into(),
+        _ if title.undecided => "undecided".into(),
         "ignore" => "ignored".into(),
         day_type if title.chosen => day_type.into(),
         day_type => format!("{day_type} (default)"),
     };
+    [titled(&title.title).into(), fate, days_of(title)]
+}
+
+fn days_of(title: &CalendarTitle) -> String {
     let (listed, more) = title.days.split_at(title.days.len().min(MAX_TITLE_DAYS));
     let mut days = listed.join(", ");
     if !more.is_empty() {
         days += &format!(" and {} more", more.len());
     }
-    [titled(&title.title).into(), fate, days]
+    days
 }
 
 fn titled(title: &str) -> &str {

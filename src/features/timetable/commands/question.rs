@@ -1,4 +1,4 @@
-//! A question on the terminal, before a command deletes something.
+//! A question on the terminal, before a command deletes or silences something.
 
 use std::io::{self, Read, Write};
 use std::time::Duration;
@@ -14,14 +14,34 @@ const CHECK_EVERY: Duration = Duration::from_millis(200);
 
 /// Asks `question`, which must be sanitised. Any answer but yes means no, and so do Ctrl-C and the end of the input.
 pub(super) fn confirm(question: &str, signals: &Signals) -> bool {
-    let text = format!("{question} [y/N] ");
+    let answer = ask(&format!("{question} [y/N] "), signals);
+    matches!(answer.as_deref(), Some("y" | "yes"))
+}
+
+/// Asks `question`, which must be sanitised, until the answer is yes or no. Returns `None` after Ctrl-C or the end of the input.
+pub(super) fn decide(question: &str, signals: &Signals) -> Option<bool> {
+    loop {
+        match &*ask(&format!("{question} [y/n] "), signals)? {
+            "y" | "yes" => return Some(true),
+            "n" | "no" => return Some(false),
+            _ => {}
+        }
+    }
+}
+
+/// Writes `text`, and returns the answer in lower case.
+fn ask(text: &str, signals: &Signals) -> Option<String> {
     // The console would end the line, and might write it only after the answer has been read.
-    write(&if knows_utf8() { text } else { in_ascii(&text) });
+    write(&if knows_utf8() {
+        text.into()
+    } else {
+        in_ascii(text)
+    });
     let answer = read_line(signals).unwrap_or_default();
     if !answer.ends_with('\n') {
         write("\n");
     }
-    matches!(&*answer.trim().to_lowercase(), "y" | "yes")
+    (!answer.is_empty()).then(|| answer.trim().to_lowercase())
 }
 
 fn read_line(signals: &Signals) -> Option<String> {

@@ -229,6 +229,7 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
             ..Done::default()
         }
     } else {
+        plan.check()?;
         let edit = Edit::ChangeDays(plan.changes.clone());
         work::apply(client, command_number(given.id.as_deref())?, edit, notes).await?
     };

@@ -251,7 +251,7 @@ fn special_days_are_assigned_imported_and_silenced() {
     let calendar = format!("BEGIN:VCALENDAR\n{event}\nEND:VCALENDAR\n");
     fs::write(studio.path("term.ics"), calendar).unwrap();
     studio
-        .run("schedule holidays term.ics")
+        .run("schedule holidays term.ics --map Easter=holiday")
         .exits(0)
         .says(&["added 1 special day"]);
     studio

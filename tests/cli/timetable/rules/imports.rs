@@ -55,7 +55,7 @@ fn calendar_is_previewed_mapped_and_replaced() {
     let _hall = school(&studio);
     let write = |events| fs::write(studio.path("term.ics"), calendar(events)).unwrap();
     write(&[("Training", 1), ("Early", 2), ("Photos", 3), ("Fair", 4)]);
-    let import = "schedule holidays term.ics --map early=short --ignore Photos";
+    let import = "schedule holidays term.ics --map early=short --ignore Photos --type holiday";
     let expected = "\
 title     becomes            days
 Training  holiday (default)  2090-03-01
@@ -77,7 +77,9 @@ If school is open on any of them, import the file with --map \"TITLE=TYPE\" or -
     assert!(text(&studio, "schedule day").contains("Photos              ignore"));
 
     write(&[("Training", 8), ("Early", 9), ("Photos", 10)]);
-    let again = studio.run("schedule holidays term.ics").exits(0);
+    let again = studio
+        .run("schedule holidays term.ics --type holiday")
+        .exits(0);
     let again = again.says(&[
         "added 2 special days; 3 removed",
         "replaces the last import",
@@ -95,6 +97,39 @@ If school is open on any of them, import the file with --map \"TITLE=TYPE\" or -
         .run("schedule day holiday 2090-03-06..2090-03-10 --label Snow")
         .exits(0)
         .says(&["inside the holiday \"Snow\"", "2090-03-09"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn title_without_a_choice_is_asked_about_or_refused() {
+    let studio = Studio::new();
+    let room = school(&studio);
+    let file = calendar(&[("Term", 1), ("Break", 2)]);
+    fs::write(studio.path("term.ics"), &file).unwrap();
+    let line = "schedule holidays term.ics";
+    studio
+        .run(line)
+        .exits(1)
+        .says(&["\"Term\", \"Break\"", "--map", "--ignore", "--type holiday"]);
+    let path = "/api/v1/schedule/holidays?map=Break%3Dholiday";
+    assert_eq!(request(page(&room), path, Some(file.as_bytes())).0, 400);
+    assert!(text(&studio, &format!("{line} --dry-run")).contains("Term   undecided"));
+
+    let (interrupted, _keyboard) = at_terminal(&studio, line);
+    interrupted.wait_stderr("Is \"Term\" (2090-03-01) a holiday");
+    interrupted.signal(Signal::SIGINT);
+    interrupted.wait_stderr("nothing has changed");
+    assert_eq!(timetable(&studio)["special_days"], json!([]));
+
+    let (command, mut keyboard) = at_terminal(&studio, line);
+    // An empty answer decides nothing.
+    keyboard.write_all(b"\nn\ny\n").unwrap();
+    command.finish().exits(0);
+    assert_eq!(
+        column(&timetable(&studio)["special_days"], "label"),
+        ["Break"]
+    );
+    studio.run(line).exits(0);
 }
 
 #[test]
@@ -225,7 +260,12 @@ fn previews_in_the_api_change_nothing_and_agree_with_the_import() {
             SHORT_SHEET,
             ["added_rules", "removed_rules"],
         ),
-        ("holidays", "map=A%20Day%3Da", &days, ["titles", "silenced"]),
+        (
+            "holidays",
+            "map=A%20Day%3Da&type=holiday",
+            &days,
+            ["titles", "silenced"],
+        ),
     ] {
         let before = text(&studio, "site export");
         let preview = post(&format!("{route}/preview?{query}"), file);

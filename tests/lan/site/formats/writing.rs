@@ -48,7 +48,7 @@ fn add_format_4(fixture: &str, building: &Building, [terrace, bar]: [&Process; 2
     for line in [
         "rooms bass Terrace -6",
         "rooms treble Terrace 3",
-        "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party",
+        "schedule holidays year.ics --map Stocktaking=short --ignore Staff_party --type holiday",
         "playlist add Retired third",
     ] {
         building.output_of(binary(), 0, line);
