@@ -1,12 +1,13 @@
 //! Atomic replacement of files: write a temporary file, sync it, and rename it.
 //!
 //! Without the sync, a power cut may leave an empty file under the final name. Syncing can take seconds, so a running node's main thread
-//! must not call these functions. They create the file's folder if it is missing.
+//! must not call these functions. They create the file's folder if it is missing, and keep the state folder private.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use super::state_folder;
 use lanradio_sys::system::files::private;
 use lanradio_sys::system::users::inherit_access;
 
@@ -50,6 +51,7 @@ pub(crate) fn write_and_rename(
     parts: &[&[u8]],
 ) -> io::Result<()> {
     let write = || {
+        state_folder::prepare_for(path);
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder)?;
         }

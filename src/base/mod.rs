@@ -15,6 +15,7 @@ pub(crate) mod file_kind;
 pub mod key;
 pub(crate) mod settings_text;
 pub(crate) mod stall_timer;
+pub(crate) mod state_folder;
 pub(crate) mod storage;
 pub(crate) mod unsaved;
 pub(crate) mod version;

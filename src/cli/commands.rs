@@ -32,7 +32,7 @@ use crate::features::station::commands::queue::QueueCommand;
 use crate::features::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::features::timetable::commands::run as run_task;
 use crate::features::timetable::commands::status::with_site;
-use crate::network::client::CommandClient;
+use crate::network::client::{CommandClient, lockout};
 use crate::network::target::{Station, Target};
 use crate::network::transport::{NetworkConfig, Transport};
 use crate::runtime::commands::send::Place;
@@ -379,11 +379,15 @@ pub(super) fn run(
             args.json,
         ),
         Command::Stations(args) => print(&stations::run(config, args.json, console)?),
-        Command::Key(args) => print(&command::run(
-            args.action.map_or(command::Action::Create, Into::into),
-            args.common.key_file.clone(),
-            console,
-        )?),
+        Command::Key(args) => {
+            let check: command::SiteCheck<'_> = &|change| lockout::check(config, change);
+            print(&command::run(
+                args.action.map_or(command::Action::Create, Into::into),
+                args.common.key_file.clone(),
+                (!args.force).then_some(check),
+                console,
+            )?)
+        }
         Command::Devices(_) => print(&devices::run(
             config.group.ip(),
             config.interface.as_deref(),

@@ -1,6 +1,8 @@
 //! Files that the user names for writing: each replaces only its own kind.
 
 use std::fs;
+use std::io::Write;
+use std::os::unix::fs::MetadataExt;
 
 use testkit::sound::wav;
 use testkit::{Studio, wait_until};
@@ -70,4 +72,51 @@ fn showing_the_passphrase_creates_none() {
         studio.run("key show --key-file key").exits(0).stdout,
         created
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn words_that_would_lock_a_room_out_need_force() {
+    let studio = Studio::new();
+    let [words, other] = ["key", "key --key-file other"]
+        .map(|line| String::from_utf8(studio.run(line).exits(0).stdout).unwrap());
+    let _room = studio.listener("listen --output null --events events");
+    wait_until("the room", || studio.run("rooms").code() == Some(0));
+    let enter = |line, words: &str| {
+        let (command, mut input) = studio.start_piped(line);
+        input.write_all(words.as_bytes()).unwrap();
+        command.finish()
+    };
+    let stored = || fs::read_to_string(studio.path("lanradio.key")).unwrap();
+    let mistyped = words.replace('\n', "qq\n");
+    for line in ["key enter", "key enter-next"] {
+        enter(line, &mistyped)
+            .exits(1)
+            .says(&["typing errors", "--force"]);
+    }
+    enter("key enter", &other)
+        .exits(1)
+        .says(&["another passphrase", "--force"]);
+    assert_eq!(stored(), words);
+
+    fs::remove_file(studio.path("lanradio.key")).unwrap();
+    studio.run("key").exits(1).says(&["another passphrase"]);
+    enter("key enter", &words).exits(0);
+    enter("key enter --force", &mistyped).exits(0);
+    assert_eq!(stored(), mistyped);
+}
+
+#[test]
+#[ignore = "slow"]
+fn state_folder_is_private_and_showing_a_password_does_not_create_it() {
+    let studio = Studio::new();
+    let state = studio.path("state");
+    let env = [("STATE_DIRECTORY", state.to_str().unwrap())];
+    let run = |line| studio.start_with(&env, line).finish().exits(0);
+    run("key");
+    assert_eq!(fs::metadata(&state).unwrap().mode() & 0o777, 0o700);
+    fs::remove_dir_all(&state).unwrap();
+    run("key show");
+    run("key api");
+    assert!(!state.exists());
 }

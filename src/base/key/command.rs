@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::base::key::key_file::{self, KeyError, Phrases};
-use crate::base::key::passphrase::cached;
+use crate::base::key::passphrase::{Passphrase, cached};
 use crate::base::key::user_copy;
 use lanradio_sys::system::advice::{AS_ADMINISTRATOR, SHOW_PASSPHRASE};
 use lanradio_sys::system::files::settings_folders;
 use lanradio_sys::system::users::SudoUser;
-use lanradio_wire::keys::Password;
+use lanradio_wire::keys::{Keyring, Password};
 
 /// An action of the `key` command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,13 +33,30 @@ pub enum Action {
     Password(Password),
 }
 
+/// A change of the key file that may separate this computer from its site.
+#[derive(Debug)]
+pub struct Change {
+    /// The keys so far; `None` if the file is new or unreadable.
+    pub before: Option<Keyring>,
+    /// The keys that the file will have.
+    pub after: Keyring,
+    /// Whether the file loses all its passphrases, rather than taking a step in their orderly change.
+    pub replaces_all: bool,
+}
+
+/// Refuses a [`Change`] that the running site would not accept.
+pub type SiteCheck<'a> = &'a dyn Fn(Change) -> Result<(), AppError>;
+
 /// Runs `action` on the key file at `path`, or on the default key file. Returns the text to print.
 ///
+/// Without `check`, the action is forced: it takes any words, and ignores the running site.
+///
 /// # Errors
-/// If the file cannot be read or written, or lacks the passphrase that the action needs.
+/// If the file cannot be read or written, or lacks the passphrase that the action needs, or if the change is refused.
 pub fn run(
     action: Action,
     path: Option<PathBuf>,
+    check: Option<SiteCheck<'_>>,
     console: &mut dyn Console,
 ) -> Result<String, AppError> {
     if let Some(path) = path.as_ref().filter(|_| action == Action::Enter) {
@@ -51,6 +68,7 @@ pub fn run(
     let found = || {
         key_file::find().filter(|found| action != Action::Enter || key_file::read(found).is_ok())
     };
+    let is_default = path.is_none();
     let path = path.or_else(found).map_or_else(key_file::of_user, Ok)?;
     let is_new = action == Action::Enter || action == Action::Create && !path.exists();
     if action == Action::Show && !path.exists() {
@@ -70,7 +88,7 @@ pub fn run(
             if matches!(of, Password::Api | Password::Mpd) {
                 console.note("this password is sent unencrypted, and anyone who intercepts it can control the music");
             }
-            return Ok(cached(&Phrases { first, second })?.first.password(of) + "\n");
+            return Ok(keys_of(&Phrases { first, second })?.first.password(of) + "\n");
         }
         (Action::Switch | Action::Retire, None) => {
             return Err(AppError::Refused(
@@ -84,7 +102,7 @@ pub fn run(
             "To use it, enter it on the other computers with `lanradio key enter`, then restart lanradio on every computer",
         ),
         (Action::Enter, _) => (
-            prompt(console)?,
+            prompt(check.is_none())?,
             None,
             "If lanradio is already running here without a passphrase, restart it",
         ),
@@ -95,7 +113,7 @@ pub fn run(
         ),
         (Action::EnterNext, _) => (
             first,
-            Some(prompt(console)?),
+            Some(prompt(check.is_none())?),
             "When all computers have it, run `lanradio key switch` on each",
         ),
         (Action::Switch, Some(second)) => (
@@ -110,6 +128,10 @@ pub fn run(
         ),
     };
     let phrases = Phrases { first, second };
+    // No running node can be using a file that the user names for the first time.
+    if let Some(check) = check.filter(|_| is_default || path.exists()) {
+        check_change(&path, &phrases, is_new, check)?;
+    }
     store(&path, &phrases, console)?;
     cached(&phrases)?;
     if action == Action::Create {
@@ -124,6 +146,32 @@ pub fn run(
         Action::Switch => phrases.first + "\n",
         _ => String::new(),
     })
+}
+
+/// Passes the change of the file at `path` to `check`, unless the file only gains a second passphrase or stays as it is.
+fn check_change(
+    path: &Path,
+    after: &Phrases,
+    replaces_all: bool,
+    check: SiteCheck<'_>,
+) -> Result<(), AppError> {
+    let before = key_file::read(path).ok();
+    let keeps_all = before.as_ref().is_some_and(|before| {
+        before.first == after.first && (before.second.is_none() || before.second == after.second)
+    });
+    if keeps_all {
+        return Ok(());
+    }
+    check(Change {
+        before: before.as_ref().map(keys_of).transpose()?,
+        after: keys_of(after)?,
+        replaces_all,
+    })
+}
+
+/// Derives the keys without their cache, so that a command that shows something, or is refused, writes nothing.
+fn keys_of(phrases: &Phrases) -> Result<Keyring, KeyError> {
+    Ok(Passphrase::of(phrases)?.keys())
 }
 
 /// Writes the key file. A change of the system's file also reaches the copy of the user behind sudo, but not the other way round.
@@ -164,10 +212,12 @@ fn update_copy(before: Option<&Phrases>, phrases: &Phrases, console: &mut dyn Co
     ));
 }
 
-fn prompt(console: &mut dyn Console) -> Result<String, AppError> {
+fn prompt(is_forced: bool) -> Result<String, AppError> {
     let phrase = key_file::ask(true)?;
-    if !key_file::is_drawn(&phrase) {
-        console.warn("this is not a six-word passphrase from `lanradio key`; check for typing errors. A passphrase of your own works, but may be easier to guess");
+    if is_forced || key_file::is_drawn(&phrase) {
+        return Ok(phrase);
     }
-    Ok(phrase)
+    Err(AppError::Refused(
+        "these are not six words from `lanradio key`, so nothing has changed; check for typing errors. For a passphrase of your own, which may be easier to guess, add --force".into(),
+    ))
 }

@@ -22,10 +22,7 @@ const PROCESS_ID: &str = "pid";
 
 /// Finds or creates the folder for the node with this label. It blocks.
 pub(crate) fn claim(state: &Path, label: &Label) -> Folder {
-    // The site's document holds the passwords of radios. A disk that is read-only or has no modes must still be usable.
-    if let Err(error) = lanradio_sys::system::files::make_private_folder(state) {
-        tracing::debug!(%error, "cannot make the state folder private");
-    }
+    crate::base::state_folder::prepare(state);
     let mut known: Vec<_> = existing(state)
         .into_iter()
         .filter_map(|path| {

@@ -17,6 +17,14 @@ use lanradio_wire::keys::Password;
 pub struct KeyArgs {
     #[command(subcommand)]
     pub(in crate::cli) action: Option<KeyAction>,
+    /// Accept words of your own, or a change that locks this computer out.
+    #[arg(
+        id = "key_force",
+        long = "force",
+        env = "LANRADIO_KEY_FORCE",
+        global = true
+    )]
+    pub force: bool,
     /// What all commands share.
     #[command(flatten)]
     pub common: CommonArgs,
@@ -31,6 +39,7 @@ pub(in crate::cli) enum KeyAction {
     /// Enter the passphrase that the other computers use.
     ///
     /// It asks for the six words, because other users of this computer could see an argument. Restart `send` and `listen` afterwards.
+    /// Mistyped words are refused, and so are words that would lock this computer out of its running site.
     #[command(before_help = examples(&[("key enter", "then type the six words")]))]
     Enter,
     /// Print the password for the web page.

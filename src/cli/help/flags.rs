@@ -194,7 +194,10 @@ fn usual_flags(command: &str) -> (&'static [&'static str], &'static [&'static st
 fn has_no_effect(command: &str, flag: &str) -> bool {
     match (command, flag) {
         ("send" | "add" | "listen" | "announce", _) | ("relay", "http") => false,
-        ("key", _) => !matches!(flag, "key_file" | "quiet" | "color"),
+        ("key", _) => !matches!(
+            flag,
+            "key_file" | "quiet" | "color" | "group" | "interface" | "peer" | "ttl"
+        ),
         ("setup", _) => !matches!(flag, "name" | "key_file" | "no_key"),
         ("stations" | "devices", "station" | "key_file" | "ask_key" | "no_key") => true,
         ("schedule" | "alarm" | "site" | "library" | "playlist" | "radio", "station") => true,

@@ -4,6 +4,7 @@
 
 pub(crate) mod find;
 mod leader;
+pub(crate) mod lockout;
 mod site;
 
 use std::marker::PhantomData;

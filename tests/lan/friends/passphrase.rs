@@ -78,11 +78,29 @@ fn passphrase_is_generated_once_kept_private_and_read_in_any_spelling() {
         .exits(1)
         .says(&["no passphrase"]);
     assert_eq!(text(studio.run("key")), words);
-    typed(&studio, "key enter", "open sesame\n")
-        .exits(0)
-        .says(&["typing errors"]);
+    typed(&studio, "key enter --force", "open sesame\n").exits(0);
     // The value comes from the reference implementations of Argon2 and BLAKE3. Later releases must derive the same keys.
     assert_eq!(text(studio.run("key api")), "49ga3vk9mmkfsqdz");
+}
+
+#[test]
+fn step_that_comes_too_early_is_refused() {
+    let lan = Lan::new(2);
+    let [here, there] = ["--key-file here", "--key-file there"];
+    lan.run(0, &format!("key {here}")).exits(0);
+    let copy = || fs::copy(lan.path("here"), lan.path("there")).unwrap();
+    copy();
+    let _room = lan.start(1, &format!("listen -o null {there}"));
+    wait_until("the room", || {
+        lan.run(0, &format!("rooms {here}")).code() == Some(0)
+    });
+    let step = |action: &str| lan.run(0, &format!("key {action} {here}"));
+    step("next").exits(0);
+    step("switch").exits(1).says(&["previous step", "--force"]);
+    copy();
+    wait_until("the switch", || step("switch").code() == Some(0));
+    step("retire").exits(1).says(&["previous step"]);
+    step("retire --force").exits(0);
 }
 
 #[test]

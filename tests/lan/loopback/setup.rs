@@ -38,7 +38,7 @@ fn copy_replaces_no_other_passphrase_and_follows_no_link_as_root() {
         says 'Permission denied' sudo lanradio setup --first-box yes
         rmdir /srv/system
         rm .config
-        pi lanradio key enter <<<'my own words'
+        pi lanradio key enter --force <<<'my own words'
         says 'a different passphrase' sudo lanradio setup
         says 'is unchanged' sudo lanradio key next
         [ "$(cat .config/lanradio.key)" = 'my own words' ]

@@ -154,6 +154,10 @@ pub fn private() -> OpenOptions {
 /// Creates a folder if it is missing, and closes it to other users.
 pub fn make_private_folder(path: &Path) -> io::Result<()> {
     std::fs::create_dir_all(path)?;
+    // Setting the same mode again would still write to the disk.
+    if std::fs::metadata(path)?.permissions().mode() & 0o777 == 0o700 {
+        return Ok(());
+    }
     std::fs::set_permissions(path, PermissionsExt::from_mode(0o700))
 }
 
