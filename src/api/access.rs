@@ -4,6 +4,10 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::Serialize;
 
+/// The refusal of a client that is not local, and has neither a password, a guest network nor a running node.
+pub(crate) const NOT_LOCAL: &str = "this device is not on the music's network; join that network, use the password if the site has one, \
+    or ask the staff to admit your network with lanradio site networks (or with --page 0.0.0.0:7777, if this computer has an adapter on it)";
+
 /// The client that makes a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
@@ -32,7 +36,7 @@ impl Caller {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum ClientNetwork {
-    /// One of this computer's networks.
+    /// This computer, its containers, or the network that it plays on.
     Local,
     /// One of the site's guest networks, even if this computer is on it too.
     Guest,
@@ -49,14 +53,14 @@ pub enum Role {
     Staff,
     /// Search, wish for songs and upload them.
     Guest,
-    /// Only read.
+    /// At most read.
     Viewer,
 }
 
 /// The permission that a request needs. The station's own computers, and clients that have authenticated, have all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
-    /// Every role has it.
+    /// Every client that the servers admit has it.
     Read,
     /// Guests and staff have it.
     AddSongs,

@@ -8,9 +8,11 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use super::calls::{AnyCall, Envelope};
-use crate::api::access::Caller;
+use crate::api::access::{Caller, NOT_LOCAL};
 use crate::api::error::RequestError;
+use crate::api::local_networks::LocalNetworks;
 use crate::api::request::{Call, Reply, Request};
+use crate::api::role::GetRole;
 use crate::base::key::passphrase::Passphrase;
 use lanradio_sys::host;
 use lanradio_sys::wait::Waker;
@@ -26,6 +28,7 @@ pub struct NodeHandle {
     waker: Waker,
     /// The host names under which clients may address this computer, in lower case.
     pub names: Arc<[String]>,
+    local_networks: LocalNetworks,
     passphrase: Option<Passphrase>,
     /// Whether clients are admitted without the passphrase.
     admits_guests: Arc<AtomicBool>,
@@ -43,6 +46,7 @@ impl NodeHandle {
             requests,
             waker,
             names: [host::full_name()].into(),
+            local_networks: LocalNetworks::default(),
             passphrase: None,
             admits_guests: Arc::new(true.into()),
             has_key: false,
@@ -57,6 +61,15 @@ impl NodeHandle {
         let names = names.iter().map(|name| name.to_lowercase());
         self.names = self.names.iter().cloned().chain(names).collect();
         self
+    }
+
+    /// Admits the clients of these networks without asking the node.
+    #[must_use]
+    pub fn with_local_networks(self, local_networks: LocalNetworks) -> NodeHandle {
+        NodeHandle {
+            local_networks,
+            ..self
+        }
     }
 
     /// Requires `passphrase` from clients, if there is one. With `admits_guests`, only other nodes need it.
@@ -102,6 +115,24 @@ impl NodeHandle {
     /// Whether this client has to authenticate before it may send any request.
     pub(crate) fn is_locked(&self) -> bool {
         self.passphrase.is_some() && !self.admits_guests.load(Ordering::Relaxed) && !self.has_key
+    }
+
+    /// Checks that the client at `from` may read and listen. Every server calls it first, because many responses never reach the node.
+    ///
+    /// # Errors
+    /// If the client is not admitted, or the node does not respond within `timeout`.
+    pub(crate) async fn admit(
+        &self,
+        from: SocketAddr,
+        timeout: Duration,
+    ) -> Result<(), RequestError> {
+        // Only the node knows the guest networks and the running nodes.
+        let is_admitted = self.has_key
+            || self.local_networks.contains(from)
+            || self.call(GetRole, from, timeout).await?.may_read;
+        is_admitted
+            .then_some(())
+            .ok_or(RequestError::Forbidden(NOT_LOCAL))
     }
 
     /// Sends a request of the client at `from` to the node, and waits up to `timeout` for the response.

@@ -14,6 +14,7 @@ pub(crate) mod fields;
 pub mod handle;
 pub mod http;
 pub mod json_list;
+pub mod local_networks;
 pub(crate) mod page_url;
 pub mod remotes;
 pub mod request;

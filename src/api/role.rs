@@ -23,6 +23,8 @@ impl Request for GetRole {
 pub struct Me {
     /// The client's role.
     pub role: Role,
+    /// Whether the client may read and listen. One that may not gets only the web page's files and this response.
+    pub may_read: bool,
     /// Whether the client may upload songs.
     pub may_upload: bool,
     /// How many wishes of one guest can wait.

@@ -140,7 +140,7 @@ pub(super) enum SiteAction {
     },
     /// Let guests wish from further networks, such as a guest Wi-Fi.
     ///
-    /// Phones on these networks are guests while guests are on, and can at most look while they are off. The router must let them reach
+    /// Phones on these networks are guests while guests are on, and can look and listen while they are off. The router must let them reach
     /// TCP port 7777. The list replaces the previous one.
     #[command(before_help = examples(&[
         ("site networks 10.88.0.0/24", "the guest Wi-Fi"),

@@ -1,9 +1,10 @@
-//! Check whether an address is on one of this computer's local networks.
+//! Checks of an address against all of this computer's adapters.
 //!
-//! Clients on a local network may control the music; clients behind a router may not.
+//! A neighbour has no rights by that alone. [`LocalNetworks`](crate::api::local_networks::LocalNetworks) decides who is local.
 
 use std::net::IpAddr;
 
+use crate::api::local_networks::is_in;
 use lanradio_sys::system::interfaces::networks;
 
 /// Whether no router lies between this computer and `address`.
@@ -14,15 +15,6 @@ pub fn is_neighbour(address: IpAddr) -> bool {
 /// Whether `address` is one of this computer's.
 pub(crate) fn is_own(address: IpAddr) -> bool {
     address.is_loopback() || networks().any(|(own, _)| own == address)
-}
-
-/// Whether `address` is in the network of an interface with the address `own` and the netmask `mask`.
-fn is_in((own, mask): (IpAddr, IpAddr), address: IpAddr) -> bool {
-    match (own, mask, address) {
-        (IpAddr::V4(own), IpAddr::V4(mask), IpAddr::V4(address)) => own & mask == address & mask,
-        (IpAddr::V6(own), IpAddr::V6(mask), IpAddr::V6(address)) => own & mask == address & mask,
-        _ => false,
-    }
 }
 
 #[cfg(test)]

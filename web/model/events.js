@@ -37,6 +37,8 @@ export async function connect() {
   if (document.hidden) return;
   try {
     await readRole();
+    // The silence makes the page ask again, so it opens once the staff have admitted its network.
+    if (!state.mayRead) return;
     const url = await urlOf(get('events', { around: around(), site: '' }));
     if (attempt === attempts) stream = open(url);
   } catch (error) {

@@ -9,7 +9,7 @@ export const client = { address: '', network: '' };
 
 /** Asks the node. Throws if it does not let this browser in. */
 export async function readRole() {
-  const { role, wish_limit, may_upload, address, network } = await call(get('me'));
+  const { role, may_read, wish_limit, may_upload, address, network } = await call(get('me'));
   Object.assign(client, { address, network });
-  update({ role, wishLimit: wish_limit, mayUpload: may_upload, lock: state.lock === 'wanted' ? 'wanted' : null });
+  update({ role, mayRead: may_read, wishLimit: wish_limit, mayUpload: may_upload, lock: state.lock === 'wanted' ? 'wanted' : null });
 }

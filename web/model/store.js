@@ -59,6 +59,8 @@ export const EMPTY_SITE = {
 export const state = {
   /** Null until the node has answered. */
   role: /** @type {'staff' | 'guest' | 'viewer' | null} */ (null),
+  /** False on a network that the node does not admit. */
+  mayRead: true,
   wishLimit: 0,
   mayUpload: false,
   hasPassphrase: document.documentElement.dataset.key !== 'none',

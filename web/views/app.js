@@ -6,8 +6,9 @@ import { chooseStation, signIn } from '../model/events.js';
 import { language, t } from '../model/language.js';
 import { playingOf, shownQueue, togglePause } from '../model/queue.js';
 import { go, goBack, linkTo, replace } from '../model/route.js';
+import { client } from '../model/session.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
-import { isGuest, isStaff, state } from '../model/store.js';
+import { isGuest, isStaff, state, update } from '../model/store.js';
 import { dotted } from '../model/text.js';
 import { addDropped } from '../model/uploads.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
@@ -61,6 +62,13 @@ function Lock() {
     ${state.role && button(null, t('Continue without it'), () => signIn(''), { class: 'plain' })}
   </form></main>`;
 }
+
+/** Says why this device sees nothing. Staff need the address to enter its network in the settings. */
+const outside = () => html`<main class="lock"><div id="outside" class="card" lang="en">
+  <h1>Join the music’s Wi-Fi</h1>
+  <p>This device is on another network (${client.address}). The staff can admit that network under Settings, “Guest networks”.</p>
+  ${state.hasPassphrase && button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { class: 'plain' })}
+</div></main>`;
 
 const openStations = () =>
   openSheet(t('Rooms'), t('Choose the rooms to show and to add music to.'), () =>
@@ -147,6 +155,7 @@ export function App() {
     document.documentElement.lang = language();
   }, [language()]);
   if (state.lock) return html`<${Lock} />`;
+  if (!state.mayRead) return outside();
   const tabs = allTabs().filter(tab => state.role && (tab.isOffered?.() ?? true));
   const current = state.route[0] === 'search' ? null : (tabs.find(tab => tab.id === state.route[0]) ?? tabs[0]);
   return html`${topBar()}

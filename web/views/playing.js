@@ -59,13 +59,9 @@ const invitation = () => html`<div class="card invitation">
   <small>${t('You can have {count} songs waiting at a time.', { count: state.wishLimit })}</small>
 </div>`;
 
-/** Says why this device can change nothing. Staff need the address to enter its network in the settings. */
+/** Says why this device can change nothing. */
 function viewerNotice() {
-  const { address, network } = client;
-  const why =
-    network === 'guest'
-      ? 'the staff have turned wishes off.'
-      : `this device is on another network${address ? ` (${address})` : ''}. Join the music’s Wi-Fi, or ask the staff to admit guests from yours.`;
+  const why = client.network === 'other' ? 'this device is on another network.' : 'the staff have turned wishes off.';
   return html`<p id="viewer" class="note">You can only look and listen, because ${why}</p>`;
 }
 

@@ -5,25 +5,28 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use lanradio_wire::link::Link;
 
-/// Name prefixes of interfaces that lead to containers, virtual machines or a VPN rather than to the local network.
-const VIRTUAL_PREFIXES: [&str; 16] = [
-    "br-",
+/// Name prefixes of interfaces that lead only to this computer's own containers and virtual machines.
+const INTERNAL_PREFIXES: [&str; 17] = [
+    "VMware Network Adapter",
+    "VirtualBox Host",
     "cilium",
     "cni",
     "docker",
     "flannel",
+    "hassio",
     "incusbr",
     "lxcbr",
     "lxdbr",
     "podman",
-    "tailscale",
-    "tap",
+    "vEthernet (Default",
+    "vEthernet (WSL",
     "vboxnet",
     "veth",
     "virbr",
     "vmnet",
-    "zt",
 ];
+/// Name prefixes of further virtual interfaces. They may lead to other computers, as a VPN does.
+const VIRTUAL_PREFIXES: [&str; 4] = ["br-", "tailscale", "tap", "zt"];
 
 /// A network interface as the kernel describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -99,6 +102,16 @@ impl Interface {
         !self.loopback && (!self.multicast || self.point_to_point)
     }
 
+    /// Whether the interface leads only to this computer's own containers or virtual machines.
+    pub fn is_internal(&self) -> bool {
+        // Docker names a bridge after its network's id. A bridge such as `br-guest` joins real adapters.
+        let id = self.name.strip_prefix("br-");
+        id.is_some_and(|id| id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit()))
+            || INTERNAL_PREFIXES
+                .iter()
+                .any(|prefix| self.name.starts_with(prefix))
+    }
+
     /// Whether the interface may be chosen automatically for `group`.
     pub(crate) fn is_suitable(&self, group: IpAddr) -> bool {
         self.why_skipped(group).is_none()
@@ -110,6 +123,7 @@ impl Interface {
 
     pub(crate) fn is_virtual(&self) -> bool {
         self.virtual_driver
+            || self.is_internal()
             || VIRTUAL_PREFIXES
                 .iter()
                 .any(|prefix| self.name.starts_with(prefix))

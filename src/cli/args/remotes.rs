@@ -9,6 +9,8 @@ use crate::cli::values;
 #[derive(Debug, Args)]
 pub struct RemoteArgs {
     /// Address of the web page that controls the music (default: port 7777, or the next free port); off disables the page.
+    ///
+    /// Only devices on the network that lanradio plays on are local. 0.0.0.0:7777 makes those on all of this computer's adapters local.
     #[arg(long, env = "LANRADIO_PAGE", value_name = "ADDR:PORT|off", value_parser = values::server, hide_short_help = true)]
     pub page: Option<ServerAt>,
     /// Also serve the web page under this domain name.

@@ -3,11 +3,10 @@
 use std::net::IpAddr;
 
 use super::request::{ForwardCall, ForwardCommand, SiteCall};
-use crate::api::access::{Caller, ClientNetwork, Role};
+use crate::api::access::{Caller, Role};
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
 use crate::api::request::Call;
-use crate::api::role::Me;
 use crate::features::library::request::{
     Choice, Enqueue, PickCall, WITHDRAW_PATH, When, WithdrawalCall,
 };
@@ -20,18 +19,6 @@ pub(crate) fn runs_node(caller: Caller, site: &Site) -> bool {
     let computer = caller.computer();
     site.neighbours()
         .any(|node| Some(node.addr.ip()) == computer)
-}
-
-/// What a client with this role may do, and where it is.
-pub(crate) fn rights(role: Role, address: IpAddr, network: ClientNetwork, site: &Site) -> Me {
-    let guests = site.guests();
-    Me {
-        role,
-        may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
-        wish_limit: guests.wish_limit,
-        address,
-        network,
-    }
 }
 
 /// Refuses a request that names an internet address. With a passphrase, ffmpeg may be given that address, and follows its links unchecked.

@@ -3,6 +3,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
+use crate::api::local_networks::LocalNetworks;
 use lanradio_sys::interface::Interface;
 use lanradio_sys::random::RandomError;
 use lanradio_sys::sockets::Received;
@@ -49,8 +50,8 @@ pub trait Platform: Clocks {
     fn interface(&self) -> &Interface;
     /// The address of the node's own socket.
     fn local_addr(&self) -> SocketAddr;
-    /// Whether `address` is on one of this computer's local networks.
-    fn is_neighbour(&self, address: IpAddr) -> bool;
+    /// The networks whose clients are local.
+    fn local_networks(&self) -> &LocalNetworks;
     /// True if nothing can be sent, because the cable is out or the interface is down or gone. Unicast must be suppressed then: it would
     /// make the kernel repeat its ARP request only once a second, which delays recovery when the cable is back.
     fn is_cut_off(&self) -> bool;

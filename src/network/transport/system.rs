@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::platform::{Clocks, Platform, Route};
 use super::starting::Start;
+use crate::api::local_networks::{LocalNetworks, Named};
 use crate::base::console::Console;
 use crate::base::events::Events;
-use crate::network::neighbours::is_neighbour;
 use lanradio_core::station::multicast_health::Link;
 use lanradio_sys::clock::{Clock, Trust};
 use lanradio_sys::interface::selection::Selection;
@@ -17,6 +17,7 @@ use lanradio_sys::interface_watch::InterfaceWatch;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_sys::signals::Signals;
 use lanradio_sys::sockets::{Received, StationSockets};
+use lanradio_sys::system::interfaces::networks;
 use lanradio_sys::wait::Waiter;
 use lanradio_wire::site::time::Source;
 use lanradio_wire::time::Instant;
@@ -43,6 +44,9 @@ pub struct System {
     /// The state of that interface at the last check.
     link: Link,
     trust: Trust,
+    local_networks: LocalNetworks,
+    /// The interfaces that are local although the node does not play on them.
+    also_local: Option<Named>,
 }
 
 /// A change of the interface on which the groups are joined, or of the source address.
@@ -82,7 +86,27 @@ impl System {
             selection,
             link: Link::There,
             trust: Trust::new(now),
+            local_networks: LocalNetworks::default(),
+            also_local: None,
         }
+    }
+
+    /// Makes the clients of further interfaces local.
+    pub(crate) fn set_also_local(&mut self, named: Named) {
+        self.also_local = Some(named);
+    }
+
+    /// Reads the local networks, which a node needs before its first request. Each check of the link updates them.
+    pub(crate) fn read_local_networks(&self) {
+        // If the list is missing, the next check of the link reads it again.
+        self.update_local_networks(&interface::list().unwrap_or_default());
+    }
+
+    fn update_local_networks(&self, interfaces: &[Interface]) {
+        let masks = Vec::from_iter(networks());
+        let playing = &self.interface().name;
+        self.local_networks
+            .update(interfaces, &masks, playing, self.also_local.as_ref());
     }
 
     /// Waits for a datagram, a change of the interfaces, a waker or `until`. Returns whether a waker has fired or the link is due for a
@@ -136,6 +160,7 @@ impl System {
         if is_usable {
             self.sockets.open_search_ports();
         }
+        self.update_local_networks(&interfaces);
         self.link = link;
         Some((link, moved))
     }
@@ -200,8 +225,8 @@ impl Platform for System {
         self.sockets.local_addr()
     }
 
-    fn is_neighbour(&self, address: IpAddr) -> bool {
-        is_neighbour(address)
+    fn local_networks(&self) -> &LocalNetworks {
+        &self.local_networks
     }
 
     fn is_cut_off(&self) -> bool {

@@ -4,6 +4,7 @@
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded};
 
+use crate::api::local_networks::Named;
 use crate::base::console::{Console, Status};
 use crate::base::error::AppError;
 use crate::features::station::participant::{BridgeSide, Role, Sources};
@@ -40,14 +41,15 @@ pub(crate) fn run(
     target: &Target,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let [first, second] = networks(config, other)?.map(Some);
+    let [first, second] = networks(config, other)?;
+    let [first_side, second_side] = [&first, &second].map(|name| Named::Interface(name.clone()));
     let first = NetworkConfig {
-        interface: first,
+        interface: Some(first),
         http: None,
         ..config.clone()
     };
     let second = NetworkConfig {
-        interface: second,
+        interface: Some(second),
         events: None,
         // Only the first side asks the peers. Otherwise both sides could join the same station.
         peers: Vec::new(),
@@ -59,6 +61,7 @@ pub(crate) fn run(
     thread::spawn("bridge", move || {
         if let Err(error) = run_side(
             &second,
+            first_side,
             &second_target,
             &to_first,
             &at_second,
@@ -69,7 +72,7 @@ pub(crate) fn run(
         }
     })?;
     let _awake = WakeLock::acquire();
-    run_side(&first, target, &to_second, &at_first, console)
+    run_side(&first, second_side, target, &to_second, &at_first, console)
 }
 
 fn networks(config: &NetworkConfig, other: Option<&str>) -> Result<[String; 2], AppError> {
@@ -100,14 +103,16 @@ fn networks(config: &NetworkConfig, other: Option<&str>) -> Result<[String; 2], 
 
 fn run_side(
     config: &NetworkConfig,
+    other_side: Named,
     target: &Target,
     to_other: &Sender<BridgeMessage>,
     messages: &Receiver<BridgeMessage>,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
-    let Some(transport) = Transport::await_network(config, target, None, console)? else {
+    let Some(mut transport) = Transport::await_network(config, target, None, console)? else {
         return Ok(());
     };
+    transport.system.set_also_local(other_side);
     let clock = transport.system.clock;
     let waker = transport.system.waiter.waker();
     let node = NodeConfig::for_forwarding(false);

@@ -12,6 +12,8 @@ use std::sync::Arc;
 
 use super::config::NodeConfig;
 use super::services::{self, Output, Parts, Services};
+use crate::api::local_networks::Named;
+use crate::api::remotes::ServerAt;
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::base::storage::identity::Label;
@@ -60,7 +62,7 @@ impl<'a> Driver<'a> {
     /// # Errors
     /// If a server's address is not available, or the system has no threads or random numbers.
     pub(crate) fn start(
-        transport: Transport,
+        mut transport: Transport,
         config: NodeConfig,
         role: Role,
         sources: Sources,
@@ -80,6 +82,10 @@ impl<'a> Driver<'a> {
             &config.site.library,
             disk.as_ref().map(DiskThreads::folder),
         )?;
+        if let ServerAt::Address(page) = config.remotes.page {
+            transport.system.set_also_local(Named::Address(page.ip()));
+        }
+        transport.system.read_local_networks();
         let servers = Servers::start(&transport, &config.remotes, library.handle().clone())?;
         let notices = servers.notices(&transport, config.standby);
         let parts = Parts {

@@ -11,7 +11,7 @@ use crate::api::remotes::{Control, Remotes, ServerAt};
 use crate::base::error::AppError;
 use crate::base::event_loop::EventLoop;
 use crate::features::library::service::SiteLibrary;
-use crate::network::transport::Transport;
+use crate::network::transport::{Platform, Transport};
 use crate::reporting::notice::Notice;
 use crate::runtime::services::ServerState;
 use crate::server::backend::Backend;
@@ -47,6 +47,7 @@ impl Servers {
         handle.node = handle
             .node
             .with_names(&remotes.names)
+            .with_local_networks(transport.system.local_networks().clone())
             .with_passphrase(transport.target.passphrase.clone(), admits_guests);
         let event_loop = EventLoop::start()?;
         let is_loopback_only = transport.is_loopback_only;

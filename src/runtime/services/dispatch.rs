@@ -6,6 +6,7 @@ use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::request::Call;
+use crate::api::role::Me;
 use crate::features::announce::request::ClipCall;
 use crate::features::library::request::{PickCall, WithdrawalCall};
 use crate::features::site::access;
@@ -108,13 +109,29 @@ impl<P: Platform> Services<P> {
     }
 
     /// The role of an authorised request's client.
-    pub(super) fn role(&self, caller: Caller) -> Role {
+    fn role(&self, caller: Caller) -> Role {
         let network = || self.network_of(caller);
         self.participant.member.role(caller, network, self.now())
     }
 
+    /// What the client may do, and where it is.
+    pub(super) fn rights(&self, caller: Caller) -> Me {
+        let (role, network) = (self.role(caller), self.network_of(caller));
+        let guests = self.site.guests();
+        Me {
+            role,
+            may_read: role != Role::Viewer
+                || network != ClientNetwork::Other
+                || access::runs_node(caller, &self.site),
+            may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
+            wish_limit: guests.wish_limit,
+            address: caller.addr.ip(),
+            network,
+        }
+    }
+
     /// The network from which a request came. That of a forwarded request is the proxy's, unless its client's has fewer rights.
-    pub(super) fn network_of(&self, caller: Caller) -> ClientNetwork {
+    fn network_of(&self, caller: Caller) -> ClientNetwork {
         let from = caller.addr.ip();
         let guest_networks = self.site.guest_networks();
         let is_listed = |address| {
@@ -122,7 +139,7 @@ impl<P: Platform> Services<P> {
                 .iter()
                 .any(|network| network.contains(address))
         };
-        let is_local = self.transport.system.is_neighbour(from);
+        let is_local = self.transport.system.local_networks().contains(caller.addr);
         if is_listed(from) || is_local && is_listed(caller.device()) {
             ClientNetwork::Guest
         } else if is_local {

@@ -7,7 +7,7 @@ use super::{Output, Purpose, Services};
 use crate::features::announce::service::{self as announce, AnnounceService};
 use crate::features::library::link as library;
 use crate::features::resident::service as resident;
-use crate::features::site::{access, forwarder, service as site_service};
+use crate::features::site::{forwarder, service as site_service};
 use crate::features::station::member::MemberOutput;
 use crate::features::station::tuner::{self, Tuner};
 use crate::features::timetable::service::{self as timetable, TimetableService};
@@ -214,15 +214,7 @@ impl<P: Platform> Services<P> {
                 self.review_problems();
                 reply.send(Ok(self.site_report().at(self.now())));
             }
-            site_service::Output::Role(caller, reply) => {
-                let (role, network) = (self.role(caller), self.network_of(caller));
-                reply.send(Ok(access::rights(
-                    role,
-                    caller.addr.ip(),
-                    network,
-                    &self.site,
-                )))
-            }
+            site_service::Output::Role(caller, reply) => reply.send(Ok(self.rights(caller))),
             site_service::Output::Renamed { old, new } => {
                 self.with_timetable(|timetable, cx| timetable.handle_renamed(old, new, cx))
             }

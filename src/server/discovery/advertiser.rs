@@ -135,8 +135,9 @@ pub(crate) fn pass_contacts(transport: &mut Transport<impl Platform>, engine: &m
         engine.handle_contact(leader, station, now);
     }
     while let Some(asker) = transport.poll_asker() {
-        // Only the leader handles requests to stop the music, so other nodes skip this check and its system call.
-        if engine.node().term().is_some() && transport.system.is_neighbour(asker) {
+        // Only the leader handles requests to stop the music.
+        let local = transport.system.local_networks();
+        if engine.node().term().is_some() && local.contains((asker, 0).into()) {
             engine.note_asker(asker, now);
         }
     }

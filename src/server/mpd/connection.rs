@@ -127,8 +127,9 @@ impl MpdConnection {
             Turn::Idle(line) => match self
                 .interpreter
                 .link
-                .node()
-                .and_then(|_| Subsystem::awaited(&line))
+                .admit()
+                .await
+                .and_then(|()| Subsystem::awaited(&line))
             {
                 Ok(awaited) => {
                     self.awaited = awaited;

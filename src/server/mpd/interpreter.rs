@@ -65,7 +65,7 @@ impl Interpreter {
                 | Command::PictureBytes(_)
         );
         if !is_public {
-            self.link.node()?;
+            self.link.admit().await?;
         }
         let station = Rc::clone(&self.link.station);
         Ok(vec![match command {

@@ -114,6 +114,11 @@ impl Link {
         }
     }
 
+    /// Checks that this client may read: it has the password if it needs one, and the node admits it.
+    pub(super) async fn admit(&self) -> Result<(), Ack> {
+        Ok(self.node()?.admit(self.from, COMMAND_TIMEOUT).await?)
+    }
+
     pub(super) async fn call<R: Request>(&self, request: R) -> Result<R::Response, Ack>
     where
         AnyCall: From<Call<R>>,

@@ -84,6 +84,7 @@ fn respond(call: MockCall) {
             });
         }
         MockCall::Site(SiteCall::GetRole(call)) => call.reply.send(Ok(Me {
+            may_read: true,
             may_upload: true,
             role: Role::Staff,
             wish_limit: 3,

@@ -1,4 +1,4 @@
-//! Authentication for stations with a passphrase.
+//! Authentication for stations with a passphrase, and the refusal of clients that are not local.
 //!
 //! Nodes and the web page sign their requests; scripts send a password. The check uses only the request head, before the request takes
 //! a connection slot or reaches the node.
@@ -12,13 +12,15 @@ use axum::body::{Body, to_bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, header};
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use tokio::sync::Mutex;
 
 use super::proxy;
+use crate::api::access::NOT_LOCAL;
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
+use crate::api::error::RequestError;
 use crate::api::http::body;
 use crate::api::http::client::{RouteClient, Shared};
 use crate::api::http::limits::Limits;
@@ -34,6 +36,9 @@ use lanradio_wire::signature::{ANSWER_TAG, Signed, Signer, Verifier};
 
 /// The paths that need no authentication, because they reveal nothing about the station.
 const PUBLIC_PATHS: [&str; 4] = ["/", "/qr.svg", "/opus-decoder.js", NONCE];
+
+/// The path that tells any client its address, which the staff need to admit its network.
+const ME: &str = "/api/v1/me";
 
 /// The header in which the web page sends a signature if the URL has to stay the same, so that the browser can cache the response.
 const SIGNATURE: &str = "x-lanradio-signature";
@@ -109,7 +114,9 @@ pub(super) async fn enforce(
     match access {
         Access::Refused => {
             shared.refusals.keyless.fetch_add(1, Ordering::Relaxed);
-            unauthorized()
+            unauthorized(
+                "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD",
+            )
         }
         _ if wants_nonce => {
             let verifier = authenticator.verifier.lock().await;
@@ -129,6 +136,23 @@ pub(super) async fn enforce(
             ),
         },
         Access::Public | Access::Guest | Access::Password => next.run(request).await,
+    }
+}
+
+/// The layer that refuses a client which the node does not admit, except at the public paths and [`ME`].
+pub(super) async fn admit(client: RouteClient, request: Request<Body>, next: Next) -> Response {
+    let path = request.uri().path();
+    if is_public(request.method(), path) || path == ME {
+        return next.run(request).await;
+    }
+    let node = client.node();
+    match node.admit(client.from, client.shared.limits.answer).await {
+        Ok(()) => next.run(request).await,
+        // This status makes a client ask for the password, which a media player could not send.
+        Err(RequestError::Forbidden(_)) if node.keys().is_some() && path != STREAM => {
+            unauthorized(NOT_LOCAL)
+        }
+        Err(error) => error.into_response(),
     }
 }
 
@@ -165,7 +189,7 @@ impl Authenticator {
         let path = request.uri.path();
         let method = &request.method;
         let reads = [Method::GET, Method::HEAD].contains(method);
-        if reads && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/")) {
+        if is_public(method, path) {
             return Access::Public;
         }
         let target = signed_target(request);
@@ -185,7 +209,7 @@ impl Authenticator {
             None if has(Password::Api) || reads && path == "/metrics" && has(Password::Metrics) => {
                 Access::Password
             }
-            // Anybody may listen, as on the multicast group, because an old internet radio cannot send a key.
+            // Any local client may listen, as on the multicast group, because an old internet radio cannot send a key.
             None if reads && path == STREAM => Access::Guest,
             None if self.shared.node.is_locked() || ["/stop", "/dismiss"].contains(&path) => {
                 Access::Refused
@@ -203,6 +227,11 @@ pub(super) fn is_for_nodes(path: &str) -> bool {
         || path.starts_with("/library/")
         || path.starts_with("/api/v1/schedule/sounds/")
         || path == "/queue"
+}
+
+fn is_public(method: &Method, path: &str) -> bool {
+    [Method::GET, Method::HEAD].contains(method)
+        && (PUBLIC_PATHS.contains(&path) || path.starts_with("/page/"))
 }
 
 /// The request's target as it was signed, with the signature at its end.
@@ -231,8 +260,7 @@ fn bearer(request: &Parts) -> Option<&str> {
         .then_some(password.trim())
 }
 
-fn unauthorized() -> Response {
-    let why = "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD";
+fn unauthorized(why: &str) -> Response {
     let mut response = refused(ErrorCode::PasswordRequired, why);
     response
         .headers_mut()

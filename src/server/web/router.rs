@@ -27,6 +27,7 @@ fn router() -> Router {
         from_fn(visitors::allow),
         from_fn(auth::enforce),
         from_fn(guard::protect),
+        from_fn(auth::admit),
         map_response(proxy::unbuffer_streams),
         map_response(errors_as_json),
     );

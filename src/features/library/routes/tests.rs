@@ -31,6 +31,7 @@ async fn ask(library: &SiteLibrary, role: Role, method: &str, path: &str) -> (u1
             let wish_limit = 1;
             call.reply.send(Ok(Me {
                 role,
+                may_read: true,
                 may_upload: true,
                 wish_limit,
                 address: [127, 0, 0, 1].into(),

@@ -4,7 +4,7 @@
 //! A request that a proxy has forwarded counts as that of a phone on the proxy's network.
 
 use super::Member;
-use crate::api::access::{Caller, ClientNetwork, Permission, Role};
+use crate::api::access::{Caller, ClientNetwork, NOT_LOCAL, Permission, Role};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use lanradio_wire::time::Instant;
@@ -85,8 +85,6 @@ fn why_viewer(network: ClientNetwork) -> &'static str {
         ClientNetwork::Local | ClientNetwork::Guest => {
             "guests are turned off, so you can only look; ask the staff, or use the password if the site has one"
         }
-        ClientNetwork::Other => {
-            "you can only look from this network; join the station's network, or ask the staff to admit guests from yours with lanradio site networks"
-        }
+        ClientNetwork::Other => NOT_LOCAL,
     }
 }

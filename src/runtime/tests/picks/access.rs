@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
-use super::super::{Id, World, looped};
+use super::super::{Flags, Id, World, looped};
 use super::on_air;
 use lanradio_core::site::{Edit, GuestMode};
 
@@ -121,6 +121,46 @@ fn guest_network_is_admitted_only_while_it_is_listed_and_a_viewer_learns_why() {
             "{refusal}"
         );
     }
+}
+
+#[test]
+fn client_that_is_not_local_reads_nothing_until_its_network_is_listed() {
+    let (mut world, hall, ..) = on_air(600, &looped());
+    let far = ("172.16.88.5", None);
+    let paths = "/stream.opus /metrics /status /programme /plan/00 /api/v1/events /api/v1/queue /api/v1/site \
+        /api/v1/schedule /api/v1/library /api/v1/site/export";
+    for path in paths.split_whitespace() {
+        let (status, refusal) = ask(&mut world, hall, far, path, None);
+        assert_eq!(status, 403, "{path}");
+        let why = refusal["error"].as_str().unwrap();
+        assert!(why.contains("site networks") && why.contains("--page"));
+    }
+    assert_eq!(
+        ask(&mut world, hall, far, "/api/v1/me", None).1["may_read"],
+        false
+    );
+
+    let listed = vec!["172.16.88.0/24".parse().unwrap()];
+    world.edit_site(hall, Edit::GuestNetworks(listed)).unwrap();
+    assert_eq!(
+        ask(&mut world, hall, far, "/api/v1/me", None).1["may_read"],
+        true
+    );
+    assert_eq!(ask(&mut world, hall, far, "/api/v1/site", None).0, 200);
+}
+
+#[test]
+fn computer_behind_a_router_is_admitted_while_it_runs_a_node() {
+    let (mut world, hall, ..) = on_air(600, &looped());
+    let far = ("172.16.1.5", None);
+    assert_eq!(ask(&mut world, hall, far, "/status", None).0, 403);
+    let flags = Flags {
+        computer: Some(far.0.parse().unwrap()),
+        ..Flags::default()
+    };
+    world.listen("annex", &flags);
+    world.run(3.0);
+    assert_eq!(ask(&mut world, hall, far, "/status", None).0, 200);
 }
 
 #[test]

@@ -128,6 +128,8 @@ impl Host {
         };
         let (mut backend, requests) = Backend::new(waker);
         backend.library = SiteLibrary::for_test();
+        let local = super::system::LOCAL_NETWORKS.clone();
+        backend.node = backend.node.with_local_networks(local);
         let hardware = flags
             .card
             .as_ref()

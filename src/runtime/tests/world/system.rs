@@ -5,7 +5,9 @@ use std::collections::VecDeque;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::rc::Rc;
+use std::sync::LazyLock;
 
+use crate::api::local_networks::LocalNetworks;
 use crate::network::transport::{Clocks, Platform, Route};
 use lanradio_core::station::random::Random;
 use lanradio_sys::interface::Interface;
@@ -176,6 +178,18 @@ impl Clocks for System {
     }
 }
 
+/// Only 10.0.0.0/8 is local.
+pub(super) static LOCAL_NETWORKS: LazyLock<LocalNetworks> = LazyLock::new(|| {
+    let address = IpAddr::from([10, 0, 0, 0]);
+    let interface = Interface {
+        addresses: vec![address],
+        ..Interface::default()
+    };
+    let local = LocalNetworks::default();
+    local.update(&[interface], &[(address, [255, 0, 0, 0].into())], "", None);
+    local
+});
+
 impl Platform for System {
     fn random(&mut self) -> Result<u64, RandomError> {
         Ok(self.random.bits())
@@ -189,9 +203,8 @@ impl Platform for System {
         self.addr
     }
 
-    /// Only 172.16.0.0/16 is behind a router.
-    fn is_neighbour(&self, address: IpAddr) -> bool {
-        !matches!(address, IpAddr::V4(address) if address.octets()[..2] == [172, 16])
+    fn local_networks(&self) -> &LocalNetworks {
+        &LOCAL_NETWORKS
     }
 
     fn is_cut_off(&self) -> bool {
