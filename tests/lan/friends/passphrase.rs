@@ -10,7 +10,7 @@ use nix::sys::termios::{LocalFlags, tcgetattr};
 use testkit::pseudo_terminal::terminal;
 use testkit::{FakeClock, Finished, Lan, Process, Studio, named, now_ns, require, wait_until};
 
-use super::{http, run_under, said_after, sender, text};
+use super::{http, listener, run_under, said_after, sender, text};
 
 fn typed(studio: &Studio, line: &str, words: &str) -> Finished {
     let mut command = studio.command(line.split_whitespace());
@@ -86,11 +86,11 @@ fn passphrase_is_generated_once_kept_private_and_read_in_any_spelling() {
 #[test]
 fn step_that_comes_too_early_is_refused() {
     let lan = Lan::new(2);
-    let [here, there] = ["--key-file here", "--key-file there"];
+    let [here, there] = ["here", "there"].map(|name| format!("--key-file {}", lan.path(name)));
     lan.run(0, &format!("key {here}")).exits(0);
     let copy = || fs::copy(lan.path("here"), lan.path("there")).unwrap();
     copy();
-    let _room = lan.start(1, &format!("listen -o null {there}"));
+    let _room = listener(&lan, 1, "room", &there);
     wait_until("the room", || {
         lan.run(0, &format!("rooms {here}")).code() == Some(0)
     });
