@@ -68,6 +68,7 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
             let call = match envelope.call.into_of() {
                 Ok(SiteCall::GetRole(call)) => {
                     call.reply.send(Ok(Me {
+                        may_read: true,
                         role: Role::Staff,
                         may_upload: true,
                         wish_limit: 1,
