@@ -13,7 +13,7 @@ pub(crate) fn prepare(state: &Path) {
 }
 
 /// Prepares this user's state folder, if `file` is to be written in it.
-pub(super) fn prepare_for(file: &Path) {
+pub(crate) fn prepare_for(file: &Path) {
     if let Some(state) = state_folder().filter(|state| file.starts_with(state)) {
         prepare(&state);
     }
