@@ -269,3 +269,87 @@ fn sender_waits_for_a_slow_copy_that_will_soon_be_complete() {
     );
     assert_eq!(frames_held(&mut world, room), 400 * 50);
 }
+
+/// A sender of four songs on a slow link, which has been leaving for 3 s. With `joins`, the room leads.
+fn slowly_leaving(joins: bool, quorum: Option<u16>) -> (World, Id, Id) {
+    let mut world = World::new();
+    world.disk.set_packet_bytes(320);
+    let songs = ["a", "b", "c", "d"];
+    for song in songs {
+        world.disk.put(song, 60);
+    }
+    world.disk.put("first", 200);
+    let given = Flags { quorum, ..flags() };
+    let room = if joins {
+        world.send("study", &["first"], &given)
+    } else {
+        world.listen("study", &given)
+    };
+    world.run(3.0);
+    let sender = world.send("laptop", &songs, &given);
+    world.limit(sender, Direction::Up, Link::new(2_000, 100));
+    world.run(2.0);
+    world[sender].is_stopping = true;
+    world.run(3.0);
+    assert!(world[sender].is_running());
+    (world, room, sender)
+}
+
+#[test]
+#[ignore = "slow"]
+fn leaving_sender_rides_out_an_outage_in_any_role() {
+    for joins in [false, true] {
+        for quorum in [None, Some(2)] {
+            for outage_s in [1.0, 4.0, 15.0] {
+                let case = format!("{joins}, {quorum:?}, {outage_s} s");
+                let (mut world, room, sender) = slowly_leaving(joins, quorum);
+                // The station keeps its quorum without the sender.
+                let hall = world.listen("hall", &no_standby());
+                world.run(0.5);
+                world.set_cut_off(sender, true);
+                world.run(outage_s);
+                let lines = &world[sender].lines;
+                assert!(world[sender].is_running(), "{case}: {lines:#?}");
+                world.set_cut_off(sender, false);
+                wait_exit(&mut world, sender, 120);
+                let lines = world[sender].lines.clone();
+                assert!(!world[sender].says("leaving with"), "{case}: {lines:#?}");
+                world.run(5.0);
+                let queue = world[room].member().engine.node().plan().queue();
+                assert!(queue.encoded_ahead().all(|song| song.is_whole()), "{case}");
+                let last = world.song(room, "d");
+                world.change(room, Change::Play(last));
+                world.run(5.0);
+                let runs = world[hall].runs();
+                assert!(
+                    matches!(runs.last(), Some(("d", 0, 200..))),
+                    "{case}: {runs:?}, {lines:#?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn leaving_sender_gives_up_on_a_lasting_outage_and_says_what_is_lost() {
+    for (joins, quorum) in [(false, None), (true, None), (false, Some(2))] {
+        let (mut world, _, sender) = slowly_leaving(joins, quorum);
+        world.set_cut_off(sender, true);
+        assert!(wait_exit(&mut world, sender, 125).len() > 55);
+        let sender = &world[sender];
+        let is_loss = |text: &&str| text.starts_with("leaving with");
+        let losses = sender.warnings().into_iter().filter(is_loss);
+        assert_eq!(losses.count(), 1, "{:#?}", sender.lines);
+        assert!(!sender.says("keeps playing"), "{:#?}", sender.lines);
+    }
+}
+
+#[test]
+fn leaving_sender_does_not_wait_for_a_room_that_has_said_goodbye() {
+    let (mut world, room, sender) = slowly_leaving(false, None);
+    world[room].is_stopping = true;
+    wait_exit(&mut world, sender, 2);
+    let sender = &world[sender];
+    assert!(sender.says("of 4 songs copied"), "{:#?}", sender.lines);
+}

@@ -44,9 +44,9 @@ impl Engine {
         listeners(&self.node, self.now).count()
     }
 
-    /// Announces that this listener is leaving on purpose.
+    /// Announces that this listener or standby is leaving on purpose.
     pub fn say_goodbye(&mut self) {
-        if self.plays && !self.node.roster().is_empty() {
+        if (self.plays || self.node.config().standby) && !self.node.roster().is_empty() {
             let node = self.node.config().node;
             for _ in 0..GOODBYE_COPIES {
                 self.send_to_group(Message::Goodbye(Goodbye { node }));
@@ -55,6 +55,7 @@ impl Engine {
     }
 
     pub(super) fn hear_goodbye(&mut self, goodbye: Goodbye) {
+        self.node.handle_goodbye(goodbye.node);
         let is_in_roster = self.node.roster().get(goodbye.node).is_some();
         let quit = self.attendance.handle_goodbye(goodbye.node, is_in_roster);
         self.outputs.extend(quit.map(EngineOutput::Attendance));

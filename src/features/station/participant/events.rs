@@ -238,7 +238,9 @@ impl Participant {
             }
             Event::Idle if !matches!(self.role, Role::Announce) => member.note("waiting for more music to send"),
             Event::Done => {
-                if let Phase::Leaving { was_follower: true } = self.phase {
+                if let Phase::Leaving { was_follower: true } = self.phase
+                    && member.engine.node().left_behind().is_none()
+                {
                     member.note("your music keeps playing without this computer (lanradio stop ends it in all rooms of the station)");
                 }
                 self.end(Ok(()));

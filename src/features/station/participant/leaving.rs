@@ -4,6 +4,7 @@ use super::copy_wait::{CopyWait, Stall};
 use super::{Participant, Phase, Role, SECOND};
 use crate::base::debug::{Flaw, has_flaw};
 use crate::base::error::AppError;
+use lanradio_core::station::node::CopyProgress;
 
 impl Participant {
     /// Leaves at the user's request, and explains the wait if there is one.
@@ -57,13 +58,7 @@ impl Participant {
         if let Some(stall) = wait.handle_tick(member, bitrate_kbps, self.now)
             && is_leaving
         {
-            let progress = member.engine.node().copy_progress();
-            let (copied, songs) = (progress.copied, progress.songs);
-            let loss = if copied < songs {
-                format!(" with {copied} of {songs} songs copied")
-            } else {
-                String::new()
-            };
+            let loss = loss_in_words(member.engine.node().copy_progress());
             let cause = match stall {
                 Stall::Stopped => {
                     "nothing has been copied for a minute; lanradio status shows whether the other computers can reach this one, and a larger --cache there holds more music"
@@ -74,6 +69,18 @@ impl Participant {
             };
             member.warn(format!("leaving{loss}, because {cause}"));
             member.engine.stop_waiting();
+            self.has_given_up = true;
+        }
+    }
+
+    /// Warns of the songs that this node takes with it, unless it has done so when it gave up.
+    pub(super) fn report_left_behind(&mut self) {
+        let progress = self.member.engine.node().left_behind();
+        if let Some(progress) = progress.filter(|_| !self.has_given_up) {
+            self.member.warn(format!(
+                "leaving{}, because no computer is left that could copy them; send them again to play the rest",
+                loss_in_words(progress)
+            ));
         }
     }
 
@@ -119,5 +126,14 @@ impl Participant {
                 self.end(Ok(()));
             }
         }
+    }
+}
+
+/// The words that follow "leaving"; none if all songs are copied.
+fn loss_in_words(CopyProgress { copied, songs, .. }: CopyProgress) -> String {
+    if copied < songs {
+        format!(" with {copied} of {songs} songs copied")
+    } else {
+        String::new()
     }
 }

@@ -125,6 +125,8 @@ pub(crate) struct Participant {
     status_line: StatusLine,
     /// `None` unless the node waits for others to copy its songs.
     copy_wait: Option<copy_wait::CopyWait>,
+    /// The user has been told why this node has stopped waiting for copies.
+    has_given_up: bool,
     takeovers: takeovers::Takeovers,
     hints: waiting::Hints,
     /// The final counters are due once the player is flushed.
@@ -169,6 +171,7 @@ impl Participant {
             end_reason: None,
             status_line: StatusLine::default(),
             copy_wait: None,
+            has_given_up: false,
             takeovers: Default::default(),
             hints: Default::default(),
             final_stats_due: false,
@@ -376,6 +379,7 @@ impl Participant {
             return;
         }
         if self.role.sends() {
+            self.report_left_behind();
             self.tick();
         } else {
             self.final_stats_due = true;

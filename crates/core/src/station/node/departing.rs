@@ -1,15 +1,16 @@
 //! Departure of a node that has added songs. It can leave once they have been played, or other nodes hold them.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::copy_progress::Served;
+use super::copy_progress::{CopyProgress, Served};
 use super::roles::Role;
-use super::{Frames, HEARTBEAT, Node};
+use super::{Frames, HEARTBEAT, Node, NodeContext};
 use crate::station::queue::{EntryId, SharedEntry};
-use lanradio_wire::FRAME;
 use lanradio_wire::election::Offer;
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, NodeId};
 
 /// How long a leaving node waits for a new leader's first heartbeat. That is enough for heavy loss, or for another takeover.
 const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -29,6 +30,11 @@ pub(super) struct Departure {
     /// Set after this node has handed over in order to leave. It then leaves, whatever its role becomes meanwhile.
     pub(super) relieved: Option<Relieved>,
     pub(super) served: Served,
+    /// The nodes that could copy this node's songs when it began to leave, except those that have said goodbye. The roster forgets them
+    /// within seconds of an outage.
+    copiers: BTreeSet<NodeId>,
+    /// The state of the copies when the node left, if they were incomplete.
+    left_behind: Option<CopyProgress>,
 }
 
 /// A leader that has handed over.
@@ -111,10 +117,44 @@ impl Node {
         self.ctx.timers.is_due = true;
     }
 
+    /// The state of the copies, if this node has left a station that continues or could have, before all of its songs were copied.
+    pub fn left_behind(&self) -> Option<CopyProgress> {
+        self.ctx.departure.left_behind
+    }
+
+    /// Handles another node's Goodbye message. That node is no longer worth waiting for.
+    pub(crate) fn handle_goodbye(&mut self, node: NodeId) {
+        self.ctx.session.roster.handle_goodbye(node);
+        self.ctx.departure.copiers.remove(&node);
+    }
+
+    /// Remembers the standbys and the leader, if this node is beginning to leave.
+    pub(super) fn note_copiers(&mut self) {
+        if self.ctx.departure.is_requested || self.is_leaving() {
+            return;
+        }
+        let roster = &self.ctx.session.roster;
+        let leader = self.leader_api().and(self.leader()).map(|(id, _)| id);
+        let copiers = roster.peers().filter(|(id, peer)| {
+            (peer.readiness.standby || leader == Some(*id)) && roster.is_alive(*id, self.ctx.now)
+        });
+        self.ctx.departure.copiers = copiers.map(|(id, _)| id).collect();
+    }
+
+    /// Records the songs that are lost if this node leaves now. Call it before the role ends, because the position ends with it.
+    pub(super) fn note_left_behind(&mut self) {
+        let progress = self.copy_progress();
+        let is_incomplete = progress.copied < progress.songs && !self.is_dispensable();
+        self.ctx.departure.left_behind = is_incomplete.then_some(progress);
+    }
+
     /// Makes this follower leave as soon as its songs are safe. A second call makes it leave at once.
     pub(super) fn depart(&mut self) {
         let is_again = std::mem::replace(&mut self.ctx.departure.is_requested, true);
-        if is_again || self.ctx.departure.relieved.is_some() || !self.has_uncopied_songs() {
+        if self.ctx.departure.relieved.is_some() {
+            self.become_gone();
+        } else if is_again || !self.has_uncopied_songs() {
+            self.note_left_behind();
             self.become_gone();
         }
     }
@@ -124,7 +164,7 @@ impl Node {
         self.review_served();
         match &self.role {
             _ if !self.ctx.departure.is_requested => {}
-            Role::Following(_) if !self.has_uncopied_songs() => self.become_gone(),
+            Role::Following(_) if !self.has_uncopied_songs() => self.depart(),
             Role::Leading(leader) if leader.leaving.is_none() => self.handle_leave(self.ctx.now),
             _ => {}
         }
@@ -150,7 +190,8 @@ impl Node {
     fn leader_may_have_api(&self) -> bool {
         match &self.role {
             Role::Following(follower) if follower.addr.is_none() => {
-                self.ctx.now.since(follower.started_at) < FIRST_HEARTBEAT_TIMEOUT
+                self.ctx.awaits_copiers()
+                    || self.ctx.now.since(follower.started_at) < FIRST_HEARTBEAT_TIMEOUT
             }
             _ => self.leader_api().is_some(),
         }
@@ -195,5 +236,13 @@ impl Node {
             return None;
         }
         Some(until)
+    }
+}
+
+impl NodeContext {
+    /// Whether this leaving node has brought songs, and waits for nodes that may only be out of reach. [`Node::stop_waiting`] ends that.
+    pub(super) fn awaits_copiers(&self) -> bool {
+        let departure = &self.departure;
+        self.supplier.is_active() && !departure.copiers.is_empty() && !departure.has_stopped_waiting
     }
 }

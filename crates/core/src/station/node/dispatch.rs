@@ -133,6 +133,7 @@ impl Node {
     /// that has added songs leaves once they are safe. A second call ends any waiting.
     pub fn handle_leave(&mut self, now: Instant) {
         self.ctx.now = self.ctx.now.max(now);
+        self.note_copiers();
         match &mut self.role {
             Role::Founding(_) | Role::Waiting(_) => self.become_gone(),
             Role::Following(_) => self.depart(),

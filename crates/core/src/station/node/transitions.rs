@@ -29,6 +29,12 @@ impl Node {
 
     /// The transition table.
     pub(super) fn become_next(&mut self, transition: Transition) {
+        if let Transition::End(EndReason::Left)
+        | Transition::StationEnded(EndReason::Left | EndReason::SourceLost) = transition
+            && (self.is_leaving() || self.ctx.departure.is_requested)
+        {
+            self.note_left_behind();
+        }
         let ctx = &mut self.ctx;
         match (&mut self.role, transition) {
             (Role::Founding(_), Transition::Found) if ctx.session.quorum > 1 => {
@@ -115,7 +121,10 @@ impl Node {
     pub(super) fn become_waiting(&mut self, station: Option<StationId>) -> Session {
         match &mut self.role {
             Role::Following(follower) => follower.stop_covering(&mut self.ctx),
-            Role::Leading(leader) => Ending::abandon(leader.clone(), &mut self.ctx),
+            Role::Leading(leader) => {
+                self.ctx.departure.is_requested |= leader.leaves();
+                Ending::abandon(leader.clone(), &mut self.ctx);
+            }
             _ => {}
         }
         let position = self.play_position();
@@ -157,12 +166,15 @@ impl Node {
         self.ctx.timers.hello_at = self.ctx.now;
     }
 
-    /// Stops leading without a handover. A leader that was waiting to leave has nothing more to wait for.
+    /// Stops leading without a handover. A leader that was waiting to leave continues to wait as a follower, if its songs need that.
     fn become_deposed(&mut self, follower: Follower, leaves: bool) {
         self.ctx.back_off.handle_step_down(self.ctx.now);
         self.ctx.timers.hello_at = self.ctx.now;
         self.role = Role::Following(Box::new(follower));
-        if leaves {
+        if leaves && self.ctx.awaits_copiers() {
+            self.ctx.departure.is_requested = true;
+        } else if leaves {
+            self.note_left_behind();
             self.become_gone();
         }
     }

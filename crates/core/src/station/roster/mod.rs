@@ -141,6 +141,13 @@ impl Roster {
         }
     }
 
+    /// Records that a node has said goodbye, and so will not take over.
+    pub fn handle_goodbye(&mut self, node: NodeId) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.readiness.standby = false;
+        }
+    }
+
     /// Resets the heirs for a new term, so that the new leader ranks them at once.
     pub fn begin_term(&mut self) {
         self.ordered_at = None;

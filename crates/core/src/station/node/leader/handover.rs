@@ -20,9 +20,9 @@ use lanradio_wire::{FRAME, FrameIndex, NodeId};
 const CONFIRMED_WITHIN: Duration = Duration::from_millis(500);
 
 impl Leader {
-    /// Makes this leader hand over and leave. It ends the station instead if there is no standby, or on a second call.
+    /// Makes this leader hand over and leave. It ends the station instead if no standby is present or awaited, or on a second call.
     pub(in crate::station::node) fn leave(&mut self, ctx: &mut NodeContext) -> Flow {
-        let has_standby = ctx.has_standby();
+        let has_standby = ctx.has_standby() || ctx.awaits_copiers();
         if self.leaving.is_some() && !self.leaves() {
             ctx.departure.is_requested = true; // it is already handing over to live sound, and will leave as a follower
             return Continue(());
@@ -139,7 +139,7 @@ impl Leader {
             leaving.offer = Some((offer, ctx.now));
             self.leaving = Some(leaving);
             self.send_heartbeat(ctx, None);
-        } else if !ctx.has_standby() {
+        } else if !ctx.has_standby() && !ctx.awaits_copiers() {
             return Break(Transition::End(EndReason::Left));
         } else if untried.is_empty() {
             // None of them answered in time: the network may be better now.
