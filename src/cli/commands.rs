@@ -291,7 +291,7 @@ pub(super) fn run(
                 (Some(words), []) => with_client(console, connect, |client| {
                     enqueue::find(client, words, (!args.now).then_some(place))
                 }),
-                _ => node::add(args, place, target, console),
+                _ => node::add(args, place, target, source, console),
             }
         }
         Command::Listen(args) => node::listen(args, target, source, console),

@@ -26,6 +26,7 @@ pub(super) fn check(name: &str, command: &Command, source: Sources<'_>) -> Resul
     check_sources(command, source)?;
     check_live(command, source)?;
     check_buffer(command, source)?;
+    check_sender_flags(command, source)?;
     check_alternatives(command, source)?;
     scope::check(command, source)
 }
@@ -239,15 +240,37 @@ fn check_live(command: &Command, source: Sources<'_>) -> Result<(), String> {
     Err(text.into())
 }
 
+/// Refuses typed flags of a sender that this command cannot obey, although it brings sound or passes it on.
+fn check_sender_flags(command: &Command, source: Sources<'_>) -> Result<(), String> {
+    let is_typed = |flag: &&str| source(flag) == Source::Typed;
+    let is_no_sender = match command {
+        Command::Send(args) if !args.listen && is_typed(&"amplifier") => {
+            return Err(
+                "--amplifier works only with --listen; add that flag, or omit this one".into(),
+            );
+        }
+        Command::Add(args) => args.files.is_empty(),
+        Command::Announce(args) => args.address(false).is_some(),
+        Command::Playlist(_) | Command::Radio(_) | Command::Relay(_) | Command::Bridge(_) => true,
+        _ => false,
+    };
+    match ["buffer", "quorum"].into_iter().find(is_typed) {
+        Some(flag) if is_no_sender => Err(format!(
+            "--{flag} cannot be used here, because another computer sends the station; give it to lanradio send"
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Checks the buffer flags. Only `listen` accepts `auto`, and the limits apply only to `auto`. A fixed buffer overrides limits from a
 /// weaker source.
 fn check_buffer(command: &Command, source: Sources<'_>) -> Result<(), String> {
     let refuse = |text: &str| Err(text.to_owned());
     let args = match command {
-        // `auto` in a settings file is tolerated, because a listener on the same computer reads that file too.
-        Command::Send(_) | Command::Add(_)
+        // `auto` in a setting or a variable is tolerated, because a listener on the same computer may read it too.
+        Command::Send(_) | Command::Add(_) | Command::Announce(_)
             if command.common().buffer == Some(Buffer::Auto)
-                && source("buffer") >= Source::Variable =>
+                && source("buffer") == Source::Typed =>
         {
             return refuse(
                 "--buffer auto works only with listen; send sets one buffer for all rooms, so give a duration from 40ms to 5s",

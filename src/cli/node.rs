@@ -17,6 +17,7 @@ use crate::base::error::AppError;
 use crate::features::announce::commands as announce;
 use crate::features::library::offer::{LibraryOptions, Offer};
 use crate::features::station::commands::audience;
+use crate::features::station::demands::{Demand, Flag};
 use crate::network::client::CommandClient;
 use crate::network::target::Target;
 use crate::network::transport::{NetworkConfig, Transport};
@@ -64,13 +65,14 @@ pub(super) fn send(
         listen: args.listen.then(|| volume(&args.remotes)),
         remotes: remotes(&args.remotes, &args.encoder.loudness),
         is_unicast_only: args.unicast,
+        demands: send_demands(args, source),
         amplifier: args.amplifier.config(),
         site: SiteOptions {
             library: LibraryOptions::Own(offer),
             allows_private_addresses: args.offer.allow_private_addresses,
             ..site_options(&args.remotes, &args.residence, source)
         },
-        ..send_settings(Task::Send, &args.encoder, &args.common)
+        ..send_settings(Task::Send, &args.encoder, &args.common, source)
     };
     send::run(settings, &target()?, console)
 }
@@ -80,10 +82,11 @@ pub(super) fn add(
     args: &AddArgs,
     place: Place,
     target: impl FnOnce() -> Result<Target, AppError>,
+    source: &dyn Fn(&str) -> Source,
     console: &mut dyn Console,
 ) -> Result<(), AppError> {
     let place = if args.now { Place::Next } else { place };
-    let mut settings = send_settings(Task::Add(place), &args.encoder, &args.common);
+    let mut settings = send_settings(Task::Add(place), &args.encoder, &args.common, source);
     settings.songs.files = find_music(&args.files, console)?;
     settings.songs.plays_now = args.now;
     let target = target()?;
@@ -116,7 +119,7 @@ pub(super) fn announce(
         return announce::run(&network, &target()?, &address, (&speech, open), console);
     }
     let task = Task::Announce { speech, chimes };
-    let settings = send_settings(task, &args.encoder, &args.common);
+    let settings = send_settings(task, &args.encoder, &args.common, source);
     send::run(settings, &target()?, console)
 }
 
@@ -271,8 +274,40 @@ fn remotes(args: &RemoteArgs, loudness: &LoudnessArgs) -> Remotes {
     }
 }
 
+/// The shared flags that concern the whole station, with their ids. The quorum comes first, so that a command that fails for it has
+/// changed nothing.
+fn station_flags(common: &CommonArgs) -> impl Iterator<Item = (&'static str, Flag)> {
+    let quorum = common.quorum.map(|quorum| ("quorum", Flag::Quorum(quorum)));
+    let buffer = common.buffer.map(|buffer| match buffer {
+        Buffer::Fixed(buffer) => ("buffer", Flag::Buffer(buffer)),
+        Buffer::Auto => ("buffer", Flag::ForListener("--buffer auto")),
+    });
+    quorum.into_iter().chain(buffer)
+}
+
+/// What `send` asks of its station. Only a typed flag can end the command, and none ends a resident, which is a service.
+fn send_demands(args: &SendArgs, source: &dyn Fn(&str) -> Source) -> Vec<Demand> {
+    let has_idle_amplifier = !args.listen && args.amplifier.config().is_some();
+    let is_required = |id| source(id) == Source::Typed && !args.residence.resident;
+    station_flags(&args.common)
+        .chain(args.unicast.then_some(("unicast", Flag::Unicast)))
+        .chain(has_idle_amplifier.then_some(("amplifier", Flag::ForListener("--amplifier"))))
+        .map(|(id, flag)| Demand::new(flag, is_required(id)))
+        .collect()
+}
+
 /// The settings from the flags that `send`, `add` and `announce` share.
-fn send_settings(task: Task, encoder: &EncoderArgs, common: &CommonArgs) -> send::Settings {
+fn send_settings(
+    task: Task,
+    encoder: &EncoderArgs,
+    common: &CommonArgs,
+    source: &dyn Fn(&str) -> Source,
+) -> send::Settings {
+    // A stored buffer may be meant for this computer's room, and a passing command must not give it to a running station.
+    let demands = station_flags(common).filter_map(|(id, flag)| {
+        let is_typed = source(id) == Source::Typed;
+        (is_typed || matches!(flag, Flag::Quorum(_))).then(|| Demand::new(flag, is_typed))
+    });
     send::Settings {
         task,
         network: network_config(common),
@@ -285,6 +320,7 @@ fn send_settings(task: Task, encoder: &EncoderArgs, common: &CommonArgs) -> send
         live: None,
         replaces: false,
         is_unicast_only: false,
+        demands: demands.collect(),
         listen: None,
         amplifier: None,
         remotes: Remotes::default(),

@@ -108,6 +108,10 @@ impl FrameDecoder {
         if std::mem::take(&mut self.silent) {
             fade::fade_in_5ms(&mut self.block);
         }
+        if was_hushed && is_hushed {
+            // A shorter buffer makes many of these overdue at once, and they must not pile up in a pipe.
+            return output.write_silence(due(selector, index, now));
+        }
         self.write_block(output, due(selector, index, now));
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::api::remotes::Remotes;
 use crate::features::library::offer::LibraryOptions;
+use crate::features::station::demands::Demand;
 use crate::output::amplifier::AmplifierConfig;
 use lanradio_core::playout::player;
 use lanradio_core::site::room_settings::RoomValues;
@@ -32,6 +33,8 @@ pub(crate) struct NodeConfig {
     pub(crate) max_buffer: Option<Duration>,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
+    /// The flags that concern the whole station.
+    pub(crate) demands: Vec<Demand>,
     /// The node's songs replace those of senders that have left.
     pub(crate) replaces: bool,
     /// `None` if the node does not receive the stream.
@@ -53,6 +56,7 @@ impl NodeConfig {
             buffer: DEFAULT_BUFFER,
             max_buffer: None,
             is_unicast_only: false,
+            demands: Vec::new(),
             replaces: false,
             player: Some(player::Config::default()),
             site: SiteOptions::default(),

@@ -15,7 +15,6 @@ fn bad_value_in_a_variable_is_a_usage_error_that_names_it() {
         ("LANRADIO_LOOP", "maybe", "send a.wav"),
         ("LANRADIO_BUFFER", "39", "send a.wav"),
         ("LANRADIO_BUFFER", "6s", "listen --output null"),
-        ("LANRADIO_BUFFER", "auto", "send a.wav"),
         ("LANRADIO_MIN_BUFFER", "39ms", "listen --output null"),
         ("LANRADIO_MIN_BUFFER", "60ms", "listen --output null"),
         ("LANRADIO_MAX_BUFFER", "2x", "listen --output null"),

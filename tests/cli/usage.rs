@@ -87,6 +87,19 @@ const SHAPES: &[Refusal] = &[
     ("listen --output null --bitrate 5", &["--bitrate"]),
     ("listen --output=", &["--output", "default"]),
     (
+        "add --find jazz --buffer 2s",
+        &["--buffer cannot be used here"],
+    ),
+    (
+        "announce a.wav --everywhere --quorum 2",
+        &["--quorum cannot be used here"],
+    ),
+    ("announce a.wav --buffer auto", &["only with listen"]),
+    (
+        "send a.wav --amplifier true",
+        &["--amplifier works only with --listen"],
+    ),
+    (
         "send a.wav --buffer auto",
         &["--buffer auto", "only with listen", "give a duration"],
     ),

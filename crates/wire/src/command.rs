@@ -140,6 +140,12 @@ pub enum Change {
     /// Change nothing. The answer says whether the request with this number has been carried out, and would survive the leader.
     #[n(16)]
     Confirm(#[n(0)] u64),
+    /// Set the station's buffer, in milliseconds.
+    #[n(17)]
+    Buffer(#[n(0)] u32),
+    /// Keep the station's media off multicast from now on.
+    #[n(18)]
+    Unicast,
 }
 
 /// The edit that an undo takes back.

@@ -368,6 +368,7 @@ impl Message {
             Message::Command(command) => match command.change {
                 Change::Seek(frame) => within(frame < limit, "seek"),
                 Change::SeekBy(frames) => within(frames.unsigned_abs() < limit, "seek"),
+                Change::Buffer(ms) => within(BUFFER_MS.contains(&ms), "buffer"),
                 _ => Ok(()),
             },
             Message::Time(time) => within(time.received_us < limit * FRAME_MICROS, "clock"),

@@ -14,7 +14,7 @@ use lanradio_wire::election::MAX_QUORUM;
 pub struct CommonArgs {
     /// Delay before the rooms play, 40ms to 5s; longer copes with a worse network.
     ///
-    /// `send` sets the buffer for all rooms (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
+    /// `send` sets the buffer for all rooms, also of a station that is on air (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
     /// `listen --buffer auto` keeps the buffer as short as the network allows. A sound device needs at least 80ms.
     #[arg(short, long, env = "LANRADIO_BUFFER", global = true, value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
@@ -60,7 +60,7 @@ pub struct CommonArgs {
     /// Play only while at least this many running `send` or `listen` commands are connected (default 1).
     ///
     /// A computer that runs both counts twice. With 1, the music continues on any computer that is left. With more than half of those
-    /// commands, at most one side keeps playing if the network splits in two. The first `send` sets the quorum for the station.
+    /// commands, at most one side keeps playing if the network splits in two. The first `send` sets the quorum for the station, and a later one cannot change it.
     #[arg(long, env = "LANRADIO_QUORUM", global = true, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)))]
     pub quorum: Option<u16>,
     /// Address and port on which this computer serves HTTP to the other computers (default: one of the station's ports).

@@ -62,7 +62,7 @@ pub struct SendArgs {
     /// Send the music to each room separately, never by multicast.
     ///
     /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
-    /// and other RTP players cannot play such a station. The first `send` decides for all rooms.
+    /// and other RTP players cannot play such a station. It holds for all rooms, until the station ends.
     #[arg(long, env = "LANRADIO_UNICAST", hide_short_help = true)]
     pub unicast: bool,
     /// What comes before the queue, and after it.

@@ -8,6 +8,7 @@ use super::listen::fixed_volume;
 use super::session::CommonConfig;
 use crate::api::remotes::Remotes;
 use crate::base::error::AppError;
+use crate::features::station::demands::{Demand, Flag};
 use crate::network::target::Target;
 use crate::runtime::commands::send::{self, Settings, Task};
 use crate::runtime::config::SiteOptions;
@@ -55,6 +56,7 @@ pub fn run(config: &SendConfig, console: &mut dyn Console) -> Result<(), AppErro
         live: None,
         replaces: false,
         is_unicast_only: false,
+        demands: vec![Demand::new(Flag::Buffer(config.buffer), true)],
         listen: config.listens.then(|| fixed_volume(100)),
         amplifier: None,
         remotes: Remotes::default(),

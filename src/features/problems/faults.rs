@@ -157,6 +157,16 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             node,
             view,
         ),
+        Cause::StationDiffers => of_computer(
+            Code::SettingIgnored,
+            format!("{subject} of {name} has no effect, because its station is set otherwise"),
+            "remove it, or give all computers the same value; then run lanradio stop, and send again",
+        ),
+        Cause::ListenerSetting => of_computer(
+            Code::SettingIgnored,
+            format!("{subject} has no effect on the send of {name}, because it is meant for a room"),
+            "move it under [listen] in the settings file, or unset its variable",
+        ),
         Cause::Unreachable
         | Cause::CannotConnect
         | Cause::CopyStalled
@@ -196,7 +206,9 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{subject} is offline"),
             "check its power and its network; if it is gone for good, dismiss it on the web page or with lanradio dismiss",
         )
-        .in_room(subject),
+        .in_room(subject)
+        // It is not resident, so it may be a laptop that has gone home.
+        .urgent_if(false),
         Cause::ListenerSilent => Condition::new(
             Code::NoSignal,
             format!("{subject} is silent"),

@@ -89,6 +89,8 @@ pub enum Code {
     CopyStalled,
     /// A station's quorum is above 1, but not more than half of its nodes.
     QuorumTooLow,
+    /// A computer has a setting that does not apply.
+    SettingIgnored,
     /// A computer's disk is full.
     DiskFull,
     /// A computer's disk is read-only, or lanradio may not write its files there.
@@ -168,7 +170,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 32] = [
+    pub(crate) const ALL: [Code; 33] = [
         Code::RoomOffline,
         Code::OtherProtocol,
         Code::NoDevice,
@@ -187,6 +189,7 @@ impl Code {
         Code::NoConnection,
         Code::CopyStalled,
         Code::QuorumTooLow,
+        Code::SettingIgnored,
         Code::DiskFull,
         Code::DiskReadOnly,
         Code::DiskFailing,
@@ -216,6 +219,7 @@ impl Code {
             | Code::FolderUnavailable
             | Code::SongsUnavailable
             | Code::QuorumTooLow
+            | Code::SettingIgnored
             | Code::RuleUnheard
             | Code::FilesLeftOut
             | Code::PlaylistIncomplete

@@ -8,6 +8,7 @@ use std::time::Duration;
 use crate::api::remotes::Remotes;
 use crate::base::console::Console;
 use crate::base::error::AppError;
+use crate::features::station::demands::{Demand, Flag};
 use crate::features::station::participant::{Role, Sources};
 use crate::network::target::Target;
 use crate::network::transport::{NetworkConfig, Transport};
@@ -87,6 +88,13 @@ pub(crate) fn run(
         buffer: own.unwrap_or(DEFAULT_BUFFER),
         max_buffer,
         is_unicast_only: false,
+        // Any sender may choose another quorum, and a room must not exit for that.
+        demands: Vec::from_iter(
+            settings
+                .network
+                .quorum
+                .map(|quorum| Demand::new(Flag::Quorum(quorum), false)),
+        ),
         replaces: false,
         player: Some(Config {
             buffer: settings.buffer,

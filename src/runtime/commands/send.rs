@@ -10,6 +10,7 @@ use crate::api::remotes::Remotes;
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::features::station::announcement::Announcement;
+use crate::features::station::demands::Demand;
 use crate::features::station::live_source::LiveSource;
 pub(crate) use crate::features::station::participant::Place;
 use crate::features::station::participant::{Role, Sources};
@@ -49,6 +50,8 @@ pub(crate) struct Settings {
     pub(crate) replaces: bool,
     /// The station puts no media on multicast.
     pub(crate) is_unicast_only: bool,
+    /// The flags that concern the whole station.
+    pub(crate) demands: Vec<Demand>,
     /// The volume at which this computer plays the station; `None` if it only sends.
     pub(crate) listen: Option<VolumeSettings>,
     /// It has no effect without `listen`.
@@ -99,6 +102,7 @@ pub(crate) fn run(
         buffer: settings.buffer,
         max_buffer: Some(settings.buffer),
         is_unicast_only: settings.is_unicast_only,
+        demands: settings.demands,
         replaces: settings.replaces,
         site: settings.site,
         player: None,
@@ -123,8 +127,6 @@ pub(crate) fn run(
             amplifier: settings.amplifier,
         });
         speaker = Some(opened);
-    } else if settings.amplifier.is_some() {
-        console.note("--amplifier has no effect without --listen");
     }
     // These end by themselves. A `send` may run for days, so its driver decides from moment to moment.
     let _awake = matches!(role, Role::Add(_) | Role::Announce).then(WakeLock::acquire);

@@ -334,7 +334,7 @@ fn new_member(
         is_unicast_only: config.is_unicast_only,
         replaces: config.replaces,
         control: config.remotes.control,
-        quorum: transport.config.quorum,
+        demands: config.demands.clone(),
         seed: transport.system.random()?,
     };
     let mut member = Member::new(member, network(transport, servers), transport.now());

@@ -9,6 +9,7 @@ use super::world::WallClock;
 use crate::api::remotes::{Control, Remotes};
 use crate::base::key::passphrase::Passphrase;
 use crate::features::library::offer::{LibraryOptions, Offer};
+use crate::features::station::demands::{Demand, Flag};
 use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{self, BufferChoice};
@@ -49,11 +50,16 @@ pub(super) struct Flags {
     pub(super) is_host: bool,
     /// `--replace`.
     pub(super) replaces: bool,
+    /// The flags that concern the whole station, besides a `quorum` from a setting.
+    pub(super) demands: Vec<Demand>,
 }
 
 impl Flags {
     /// The settings of a node with these flags, which has a loudspeaker if it `listens`.
     pub(super) fn node_config(&self, listens: bool) -> NodeConfig {
+        let quorum = self
+            .quorum
+            .map(|quorum| Demand::new(Flag::Quorum(quorum), false));
         NodeConfig {
             standby: self.standby,
             priority: self.priority,
@@ -67,6 +73,7 @@ impl Flags {
             buffer: self.buffer,
             max_buffer: None,
             is_unicast_only: false,
+            demands: quorum.into_iter().chain(self.demands.clone()).collect(),
             replaces: self.replaces,
             player: listens.then(|| player::Config {
                 buffer: self.listener_buffer,
@@ -121,6 +128,7 @@ impl Default for Flags {
             room: RoomValues::default(),
             is_host: false,
             replaces: false,
+            demands: Vec::new(),
         }
     }
 }

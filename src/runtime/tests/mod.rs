@@ -6,6 +6,7 @@ mod awake;
 mod command_flags;
 mod commands;
 mod copy_problems;
+mod demands;
 mod devices;
 mod disk;
 mod ended_stations;

@@ -160,14 +160,16 @@ fn resident_that_is_removed_or_replaced_is_missed_no_longer() {
 
 #[test]
 #[ignore = "slow"]
-fn plain_listener_that_dies_during_the_music_is_offline() {
-    let (mut world, ..) = cafe();
+fn plain_listener_that_dies_during_the_music_is_only_a_note() {
+    let (mut world, [counter, _], _) = cafe();
     let attic = world.listen("attic", &flags());
     world.send("laptop", &["a", "b"], &looped());
     world.run(10.0);
     world.kill(attic);
     world.run(15.0);
     world.assert_listed(&[(Code::RoomOffline, "attic is offline.")]);
+    let level = world.problems(counter)[0].level;
+    assert_eq!(level, crate::reporting::monitor::problem::Level::Note);
 }
 
 #[test]

@@ -53,7 +53,7 @@ fn dead_listeners_stay_missing_through_a_takeover_until_they_return_or_are_dismi
     sender.wait_stderr("attic has been missing since 20");
     wait_until("status has the site's problem", || {
         let status = studio.run("status --expect 2").exits(4);
-        text(status.says(&["1 of 2", "attic"])).contains("! attic is offline.")
+        text(status.says(&["1 of 2", "attic"])).contains("note: attic is offline.")
     });
 
     sender.signal(Signal::SIGINT);

@@ -127,9 +127,6 @@ impl Engine {
             self.multicast.handle_heard(heard, arrived);
             if !packet.element.flags.stands_in() {
                 self.next_frame = index.plus(1);
-                if channel == Channel::Media {
-                    self.handle_multicast_frame();
-                }
             }
         }
         self.keep(packet, replica);

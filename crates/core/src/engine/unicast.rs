@@ -33,8 +33,6 @@ pub(super) struct Unicast {
     referred_to: Option<(NodeId, SocketAddr)>,
     /// The last leader's address, for the goodbye of a node that has left its station.
     last_leader: Option<SocketAddr>,
-    /// The user has been warned that `--unicast` does not have its full effect.
-    has_warned: bool,
     /// The leader's refusal has been reported.
     is_refused: bool,
 }
@@ -51,7 +49,6 @@ impl Unicast {
             used_in: None,
             referred_to: None,
             last_leader: None,
-            has_warned: false,
             is_refused: false,
         }
     }
@@ -97,6 +94,11 @@ impl Engine {
         self.unicast.only.is_forced() || self.is_station_unicast_only()
     }
 
+    /// Whether this node's station keeps media off multicast, whoever leads it.
+    pub fn is_station_unicast_only(&self) -> bool {
+        self.unicast.only.holds_in(self.node.config().station)
+    }
+
     /// Whether some node of this station has had its sound by unicast. The parts of such a station may not find each other on the group.
     pub fn uses_unicast(&self) -> bool {
         self.unicast.used_in == Some(self.node.config().station)
@@ -127,8 +129,12 @@ impl Engine {
 
     /// Queues an output of the node, and the unicast copies of what is meant for the group.
     pub(super) fn send(&mut self, output: NodeOutput) {
-        if let NodeOutput::Event(node::Event::OnAir { station, .. }) = output {
-            self.unicast.only.handle_founded(station, self.now);
+        match output {
+            NodeOutput::Event(node::Event::OnAir { station, .. }) => {
+                self.unicast.only.handle_founded(station, self.now);
+            }
+            NodeOutput::Event(node::Event::UnicastOnly) => self.leave_multicast(),
+            _ => {}
         }
         let (copies, is_media) = match &output {
             NodeOutput::Media(frame) if self.subscriber_count() > 0 => {
@@ -336,24 +342,15 @@ impl Engine {
         }
     }
 
-    /// Warns that `--unicast` has no effect, because the leader has sent a frame by multicast.
-    pub(super) fn handle_multicast_frame(&mut self) {
-        if self.unicast.only.is_forced() {
-            self.warn_once("--unicast has no effect, because this station is already on air by multicast; run lanradio stop, and send again".into());
+    /// Takes this leader's station off multicast. Its nodes are told at once, so that they subscribe before their buffers run out.
+    fn leave_multicast(&mut self) {
+        self.unicast
+            .only
+            .handle_announced(self.node.config().station);
+        let peers = Vec::from_iter(self.node.roster().peers().map(|(_, peer)| peer.addr));
+        for to in peers {
+            self.answer((to, Cookie::default()), Status::Challenge);
         }
-    }
-
-    fn warn_once(&mut self, text: String) {
-        if !std::mem::replace(&mut self.unicast.has_warned, true) {
-            self.outputs
-                .push_back(EngineOutput::Node(NodeOutput::Event(node::Event::Warning(
-                    text,
-                ))));
-        }
-    }
-
-    fn is_station_unicast_only(&self) -> bool {
-        self.unicast.only.holds_in(self.node.config().station)
     }
 
     fn is_leader(&self, addr: SocketAddr) -> bool {

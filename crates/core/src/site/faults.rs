@@ -140,6 +140,8 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::NoQuorum => (2, 0),
         // When the majority changes, the old number is listed until the new one is.
         Cause::QuorumTooLow => (2, 5),
+        // The answer to a command can arrive before the heartbeat that shows its effect.
+        Cause::StationDiffers => (3, 2),
         // A standby connects as soon as it has heard a heartbeat, but a bad link may lose many attempts.
         Cause::Unreachable => (15, 2),
         // These have lasted for half a minute already. Their subject changes if the node tries several holders in turn.
@@ -155,6 +157,7 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::StateInMemory
         | Cause::FolderHangs
         | Cause::EditOverruled
+        | Cause::ListenerSetting
         | Cause::ListenerLost
         | Cause::ListenerSilent
         | Cause::BellRangEarly
@@ -219,5 +222,6 @@ mod tests {
             (MAX_FAULTS, Cause::DiskFull)
         );
         assert_eq!(log.episodes.len(), MAX_EPISODES);
+        assert!(Cause::NoQuorum < Cause::ListenerLost);
     }
 }

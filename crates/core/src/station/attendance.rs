@@ -1,7 +1,8 @@
 //! The attendance record: listeners that have joined, have left, or are missing.
 //!
 //! Every node calls the roll, so that a new leader can report its predecessor as missing. Only the leader maintains the list of missing
-//! listeners, and it sends the list to the others. A name stays on the list until a listener of that name joins or a user dismisses it.
+//! listeners, and it sends the list to the others. A name stays on the list until a listener of that name joins, a user dismisses it,
+//! or its listener has been gone for a day.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,6 +18,8 @@ const MISSING_AFTER_CALLS: u32 = 3;
 const REPEATS: u32 = 5;
 /// A follower drops its copy of the list after this many roll calls without an update.
 const COPY_EXPIRY_CALLS: u32 = 30;
+/// A listener that has been gone for this long was a visitor. The site keeps track of residents itself.
+const FORGOTTEN_AFTER_S: u32 = 24 * 3_600;
 /// The maximum length of the list. Further absences are reported, but not stored.
 const MAX_MISSING: usize = 256;
 
@@ -86,6 +89,10 @@ impl Attendance {
         self.calls_since_change = self.calls_since_change.map(|calls| calls.saturating_add(1));
         if !leads && self.calls_since_change > Some(COPY_EXPIRY_CALLS) {
             self.missing.clear();
+        }
+        let is_forgotten = |one: &Absence| !one.is_silent && one.for_s >= FORGOTTEN_AFTER_S;
+        for absence in Vec::from_iter(self.missing(now).filter(is_forgotten)) {
+            self.remove_missing(absence.node);
         }
         for present in self.present.values_mut() {
             present.unanswered += 1;
@@ -354,6 +361,20 @@ mod tests {
             leader.calls(9, &[(2, "bar", false)]),
             "bar joined, bar back after 1000"
         );
+    }
+
+    #[test]
+    fn vanished_listener_is_forgotten_after_a_day_but_a_silent_one_is_not() {
+        let mut leader = Leader::default();
+        let bar = (1, "bar", true);
+        leader.calls(5, &[bar, (2, "laptop", false)]);
+        leader.calls(5, &[bar]);
+        leader.now += Duration::from_secs(u64::from(FORGOTTEN_AFTER_S) - 10);
+        for expected in [&["bar", "laptop"][..], &["bar"]] {
+            assert_eq!(leader.calls(4, &[bar]), "");
+            let missing = leader.attendance.missing(leader.now);
+            assert_eq!(Vec::from_iter(missing.map(|one| one.name)), expected);
+        }
     }
 
     #[test]

@@ -25,12 +25,11 @@ pub struct Pacer {
 impl Pacer {
     /// A pacer for `run`, in a station with this buffer length.
     pub fn new(clock: StationClock, run: RunInfo, buffer: Duration) -> Pacer {
-        let burst = (buffer.as_micros() / FRAME.as_micros()).max(1) as u64;
         Pacer {
             clock,
             run,
             next: run.first,
-            burst,
+            burst: burst_for(buffer),
         }
     }
 
@@ -39,6 +38,11 @@ impl Pacer {
         let mut pacer = Pacer::new(clock, run, buffer);
         pacer.next = next.max(run.first);
         pacer
+    }
+
+    /// Adapts to a new buffer length.
+    pub fn set_buffer(&mut self, buffer: Duration) {
+        self.burst = burst_for(buffer);
     }
 
     /// The run's first frame.
@@ -87,6 +91,10 @@ impl Pacer {
     pub fn poll_timeout(&self) -> Instant {
         self.due_at(self.next)
     }
+}
+
+fn burst_for(buffer: Duration) -> u64 {
+    (buffer.as_micros() / FRAME.as_micros()).max(1) as u64
 }
 
 #[cfg(test)]

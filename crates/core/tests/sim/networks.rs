@@ -390,13 +390,3 @@ fn goodbye_reaches_a_leader_without_multicast() {
     let is_goodbye = |output: &EngineOutput| matches!(output, EngineOutput::Unicast { to, message: Message::Goodbye(_) } if *to == [Host::addr(0)]);
     assert!(outputs.iter().any(is_goodbye), "{outputs:?}");
 }
-
-#[test]
-fn sender_warns_once_where_unicast_only_cannot_have_its_effect() {
-    let warnings = |world: &World, text: &str| world.told().matches(text).count();
-    let mut world = station(World::new(1), &[Good; 2], true);
-    let late = world.add_sender(&Feed::of(&[100]));
-    world.hosts[late].engine.set_unicast_only();
-    world.run_for(3 * SECOND);
-    assert_eq!(warnings(&world, "--unicast has no effect"), 1);
-}

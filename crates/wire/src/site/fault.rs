@@ -74,9 +74,6 @@ pub enum Cause {
     /// An edit of this setting was made here, and has lost to one whose author did not know it.
     #[n(16)]
     EditOverruled,
-    /// The listener with this name has vanished from the station that it leads.
-    #[n(17)]
-    ListenerLost,
     /// The listener with this name reports no sound to it. That covers a listener whose own beacons do not reach the site.
     #[n(18)]
     ListenerSilent,
@@ -125,6 +122,15 @@ pub enum Cause {
     /// It hears a computer with a newer protocol. The subject is that computer's address.
     #[n(33)]
     NewerProtocol,
+    /// Its station differs from one of its flags or settings. The subject is that flag, as in `--quorum 3`.
+    #[n(35)]
+    StationDiffers,
+    /// It is a sender with a setting that applies only to a listener. The subject is that flag.
+    #[n(36)]
+    ListenerSetting,
+    /// The listener with this name has vanished from the station that it leads. Many visitors may have, so this comes last.
+    #[n(17)]
+    ListenerLost,
     /// A cause that only a later release knows. It is never sent.
     #[n(255)]
     Unknown,

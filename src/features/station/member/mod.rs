@@ -19,9 +19,11 @@ use std::time::Duration;
 
 use crate::api::remotes::Control;
 use crate::api::request::{Done, PreparedResponse, Reply};
+use crate::base::error::AppError;
 use crate::features::library::service::SiteLibrary;
 use crate::features::resident::song_cache::SongCache;
 use crate::features::station::artwork::ArtworkIndex;
+use crate::features::station::demands::Demand;
 use crate::network::http_client::Job;
 use crate::network::transport::Stranger;
 use crate::reporting::monitor::metrics::BellCounts;
@@ -144,8 +146,8 @@ pub(crate) struct MemberConfig {
     pub(crate) replaces: bool,
     /// The permissions of clients that are not members.
     pub(crate) control: Control,
-    /// The quorum that the user asked for.
-    pub(crate) quorum: Option<u16>,
+    /// The flags that concern the whole station.
+    pub(crate) demands: Vec<Demand>,
     /// Seeds command numbers and ids.
     pub(crate) seed: u64,
 }
@@ -181,8 +183,8 @@ pub(crate) struct Member {
     /// Requests that wait for the leader's answer, with their command numbers. The engine limits how many there are.
     commands: Vec<(u64, Reply<Done>)>,
     control: Control,
-    /// The quorum that the user asked for, until the station's is known.
-    quorum: Option<u16>,
+    /// The flags that concern the whole station.
+    pub(super) demands: Vec<Demand>,
     random: Random,
     outputs: VecDeque<MemberOutput>,
 }
@@ -214,7 +216,7 @@ impl Member {
             copies: Copies::starting_at(config.seed >> 1),
             commands: Vec::new(),
             control: config.control,
-            quorum: config.quorum,
+            demands: config.demands,
             random: Random::new(config.seed),
             outputs: VecDeque::new(),
         }
@@ -259,9 +261,25 @@ impl Member {
         self.notify(Notice::Restored { songs, is_paused });
     }
 
+    /// Applies the flags that concern the whole station, in their order. Call it in every turn.
+    ///
+    /// # Errors
+    /// If a required flag cannot apply.
+    pub(super) fn apply_demands(&mut self, now: Instant) -> Result<(), AppError> {
+        for demand in &mut self.demands {
+            match demand.apply(&mut self.engine, &mut self.random, now) {
+                Ok(()) => {}
+                Err(why) if demand.is_required => return Err(AppError::Refused(why)),
+                Err(why) => self
+                    .outputs
+                    .push_back(MemberOutput::Notice(Notice::Warning(why))),
+            }
+        }
+        Ok(())
+    }
+
     /// Does the periodic work. Call it once a second.
     pub(crate) fn tick(&mut self) {
-        self.compare_quorum();
         if !self.network.is_cut_off {
             self.engine.update_attendance();
         }
@@ -354,15 +372,5 @@ impl Member {
             other => return Some(other),
         }
         None
-    }
-
-    fn compare_quorum(&mut self) {
-        if let Some(actual) = self.engine.node().station_quorum()
-            && let Some(asked) = self.quorum.take().filter(|asked| *asked != actual)
-        {
-            self.warn(format!(
-                "--quorum {asked} has no effect: the first sender has set it to {actual}"
-            ));
-        }
     }
 }

@@ -271,14 +271,6 @@ impl Participant {
     }
 
     fn report_joined(&mut self, leader: &str, song: &str, station: StationId, addr: SocketAddr) {
-        let buffer = self.member.buffer();
-        if self.sources.live.is_some() && self.member.engine.node().config().buffer < buffer {
-            self.member.warn(format!(
-                "the station keeps its buffer of {} ms; for less delay, pass --buffer to the lanradio send that \
-                 starts the station",
-                buffer.as_millis()
-            ));
-        }
         let song = match song {
             "" => String::new(),
             song => format!(" with \"{song}\""),

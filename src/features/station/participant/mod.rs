@@ -410,6 +410,9 @@ impl Participant {
             }
             return;
         }
+        if let Err(error) = self.member.apply_demands(self.now) {
+            return self.end(Err(error));
+        }
         self.watch_audience();
         if !matches!(self.role, Role::Bridge(_)) {
             self.takeovers

@@ -9,7 +9,7 @@ use crate::output::device::desktop::Silence;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::Symptom;
 use lanradio_core::station::Node;
-use lanradio_wire::site::Cause;
+use lanradio_wire::site::{Cause, MAX_FAULTS};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, at_port};
 
@@ -59,6 +59,8 @@ impl Participant {
             None => {}
         }
         let engine = &self.member.engine;
+        let demands = self.member.demands.iter();
+        symptoms.extend(demands.filter_map(|demand| demand.symptom(engine)));
         if engine.node().term().is_some() {
             if let Some(majority) = quorum::suggestion(engine.node(), self.now) {
                 symptoms.push(Symptom::about(Cause::QuorumTooLow, &majority.to_string()));
@@ -69,7 +71,10 @@ impl Participant {
                     symptoms.push(Cause::AllSongsUnavailable.into());
                 }
             }
-            symptoms.extend(engine.attendance().missing(self.now).map(|absence| {
+            // A beacon holds few faults, so silent listeners come first, and then those that have vanished last.
+            let mut absences = Vec::from_iter(engine.attendance().missing(self.now));
+            absences.sort_by_key(|absence| (!absence.is_silent, absence.for_s));
+            symptoms.extend(absences.iter().take(MAX_FAULTS).map(|absence| {
                 let cause = if absence.is_silent {
                     Cause::ListenerSilent
                 } else {

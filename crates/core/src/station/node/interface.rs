@@ -34,7 +34,7 @@ pub struct Config {
     pub http_port: u16,
     /// The seed for random delays.
     pub seed: u64,
-    /// The station's buffer, 40 ms to 5 s: at least one frame, and at most half of the past that the timeline keeps.
+    /// The buffer of a station that this node founds, 40 ms to 5 s: at least one frame, and at most half of the past that the timeline keeps.
     pub buffer: Duration,
     /// Where frame indices and the station clock begin: 0, unless a debug setting makes the station look old.
     pub first_frame: FrameIndex,
@@ -249,6 +249,8 @@ pub enum Event {
     },
     /// A user has skipped this node's live sound.
     LiveSkipped,
+    /// A command has told this leader to keep the station's media off multicast.
+    UnicastOnly,
     /// The node has finished, and produces no more output.
     Done,
 }

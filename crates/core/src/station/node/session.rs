@@ -24,9 +24,9 @@ use lanradio_wire::{FrameIndex, Term, TrackId};
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) numbering: Numbering,
-    /// The buffer with which this node leads: its own as a founder, the station's as a successor.
+    /// The buffer with which this node leads: its own as a founder, the station's as a successor. A command can change it.
     pub(super) buffer: Duration,
-    /// The quorum with which this node leads, chosen like the buffer.
+    /// The quorum with which this node leads: its own as a founder, the station's as a successor.
     pub(super) quorum: u16,
     /// The plan: the leader's own, or a follower's copy.
     pub(super) plan: Plan,

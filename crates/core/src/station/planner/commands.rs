@@ -4,6 +4,7 @@
 //! together. A command refers to the song that users hear, which was on air one buffer length ago.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use super::schedule::is_queued;
 use super::{HORIZON_FRAMES, Notice, Planning};
@@ -11,7 +12,7 @@ use crate::station::plan::{OnAir, Plan};
 use crate::station::queue::{Entry, EntryId, Op, Pause, RequestId, SharedEntry, Turn};
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
-use lanradio_wire::{FrameIndex, TrackId};
+use lanradio_wire::{FRAME, FrameIndex, TrackId};
 
 /// The frames that sound devices have already been given, and that cannot be hushed.
 const UNHUSHABLE_FRAMES: u64 = 6;
@@ -51,7 +52,10 @@ impl Planning<'_> {
         let outcome = self.change(number, change);
         self.finish_command(horizon);
         // These can be repeated without harm, and the receipts are to show only what users have done.
-        if !matches!(change, Change::Idle(_) | Change::Confirm(_)) {
+        if !matches!(
+            change,
+            Change::Idle(_) | Change::Confirm(_) | Change::Buffer(_) | Change::Unicast
+        ) {
             self.apply(Op::Receipt(RequestId::Command(number), outcome));
         }
         outcome
@@ -121,6 +125,8 @@ impl Planning<'_> {
                 let receipt = self.plan.queue().receipt(RequestId::Command(request));
                 receipt.unwrap_or(Err(Refusal::NoAnswer))?;
             }
+            Change::Buffer(ms) => self.resend_unheard(Duration::from_millis(ms.into())),
+            Change::Unicast => {}
             Change::Move { song, before } => {
                 let before = before.map(|before| self.song(before)).transpose()?;
                 self.reorder(Op::Move(
@@ -149,6 +155,16 @@ impl Planning<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Seeks to what users hear, if a new `buffer` is so short that they would skip music. A longer one only makes them wait.
+    fn resend_unheard(&mut self, buffer: Duration) {
+        let unheard = self.air.next.since(self.air.heard);
+        let is_playing = !self.air.is_idle && !self.plan.queue().is_paused();
+        if is_playing && unheard > buffer.div_duration_f64(FRAME) as u64 + 1 {
+            // Live sound cannot be sent again, and is skipped.
+            let _ = self.seek(|heard| heard);
+        }
     }
 
     /// Applies an operation that may change what comes after the current song.

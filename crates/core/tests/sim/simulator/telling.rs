@@ -69,6 +69,7 @@ impl World {
             Event::Commanded { outcome, .. } => format!("is answered: {outcome:?}"),
             Event::LiveSkipped => "is told to end its live sound".into(),
             Event::Renamed { .. } => return None,
+            Event::UnicastOnly => "leaves multicast".into(),
             Event::Done => "is done".into(),
         })
     }

@@ -3,13 +3,14 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::{Leader, Owed};
+use super::{Leader, Owed, Phase};
 use crate::station::flaws::Flaw;
 use crate::station::node::commands::MAX_WAITING;
-use crate::station::node::{Frames, NodeContext};
+use crate::station::node::{Event, Frames, NodeContext};
 use crate::station::queue::{Op, RequestId};
 use crate::station::rejections::Rejection;
-use lanradio_wire::command::Command;
+use lanradio_wire::Slot;
+use lanradio_wire::command::{Change, Command};
 use lanradio_wire::time::Instant;
 
 /// How long a leader waits for an heir to hold the changed plan.
@@ -51,6 +52,7 @@ impl Leader {
             .map(|(number, change)| (None, number, change));
         let to_do: Vec<_> = self.commands.to_do.drain(..).chain(own).collect();
         let before = (ctx.session.plan.version(), ctx.session.plan.seek);
+        let mut buffer = None;
         for (to, number, change) in to_do {
             if self.commands.owed.iter().any(|owed| owed.number == number) {
                 continue;
@@ -66,6 +68,11 @@ impl Leader {
                 return;
             };
             tracing::debug!(?change, ?outcome, "command");
+            match change {
+                Change::Buffer(ms) => buffer = Some(Duration::from_millis(ms.into())),
+                Change::Unicast => ctx.emit(Event::UnicastOnly),
+                _ => {}
+            }
             ctx.publish();
             let owed = Owed {
                 to,
@@ -90,6 +97,19 @@ impl Leader {
         if (ctx.session.plan.version(), ctx.session.plan.seek) != before {
             self.send_heartbeat(ctx, None);
         }
+        if let Some(buffer) = buffer {
+            self.set_buffer(ctx, buffer);
+        }
+    }
+
+    /// Announces a new buffer in the next slot. By then listeners have the Hush of the frames that a shorter buffer makes overdue.
+    fn set_buffer(&mut self, ctx: &mut NodeContext, buffer: Duration) {
+        ctx.session.buffer = buffer;
+        if let Phase::Playing(pacer) = &mut self.phase {
+            pacer.set_buffer(buffer);
+        }
+        self.beat_due = Slot(self.clock.slot(ctx.now).0 + 1);
+        self.commands.buffer_beat = Some((self.term, self.number + 1));
     }
 
     /// Answers the commands whose result an heir holds, or that have waited too long for an heir. Returns the next deadline.
@@ -101,9 +121,19 @@ impl Leader {
         let now = ctx.now;
         let is_last = ctx.session.roster.heirs().is_empty() || is_over;
         let commands = &mut self.commands;
-        let copied = commands.copied_version;
+        let roster = &ctx.session.roster;
+        commands.buffer_beat.take_if(|beat| {
+            roster.heirs().iter().all(|heir| {
+                let last = roster.get(*heir).and_then(|peer| peer.confirmed);
+                last.is_some_and(|last| (last.term, last.number) >= *beat)
+            })
+        });
+        let copied = commands
+            .buffer_beat
+            .is_none()
+            .then_some(commands.copied_version);
         let is_due = |owed: &mut Owed| {
-            is_last || copied >= owed.version || now.since(owed.done_at) >= COPIED_WITHIN
+            is_last || copied >= Some(owed.version) || now.since(owed.done_at) >= COPIED_WITHIN
         };
         let due: Vec<Owed> = commands.owed.extract_if(.., is_due).collect();
         let next = commands
