@@ -7,6 +7,7 @@ mod command_flags;
 mod commands;
 mod concurrent_edits;
 mod copy_problems;
+mod demands;
 mod devices;
 mod disk;
 mod ended_stations;

@@ -238,7 +238,9 @@ impl Participant {
             }
             Event::Idle if !matches!(self.role, Role::Announce) => member.note("waiting for more music to send"),
             Event::Done => {
-                if let Phase::Leaving { was_follower: true } = self.phase {
+                if let Phase::Leaving { was_follower: true } = self.phase
+                    && member.engine.node().left_behind().is_none()
+                {
                     member.note("your music keeps playing without this computer (lanradio stop ends it in all rooms of the station)");
                 }
                 self.end(Ok(()));
@@ -269,14 +271,6 @@ impl Participant {
     }
 
     fn report_joined(&mut self, leader: &str, song: &str, station: StationId, addr: SocketAddr) {
-        let buffer = self.member.buffer();
-        if self.sources.live.is_some() && self.member.engine.node().config().buffer < buffer {
-            self.member.warn(format!(
-                "the station keeps its buffer of {} ms; for less delay, pass --buffer to the lanradio send that \
-                 starts the station",
-                buffer.as_millis()
-            ));
-        }
         let song = match song {
             "" => String::new(),
             song => format!(" with \"{song}\""),
