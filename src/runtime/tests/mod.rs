@@ -26,6 +26,7 @@ mod quorum;
 mod radio;
 mod resuming;
 mod seeking;
+mod short_songs;
 mod simulation;
 mod site_library;
 mod slow_links;

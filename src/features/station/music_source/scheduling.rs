@@ -1,7 +1,7 @@
 //! The choice of the next song to encode, and the pace of each encoder.
 //!
-//! Songs are encoded up to half an hour ahead of playback, and slowly once enough is ready. Consecutive songs go to the same encoder,
-//! which joins them without a gap.
+//! Songs are encoded up to half an hour or 100 songs ahead of playback, and slowly once enough is ready. Consecutive songs go to the
+//! same encoder, which joins them without a gap.
 
 use super::MusicSource;
 use super::radio::{CONNECTS_AHEAD, Freshness, has_turn_soon};
@@ -20,6 +20,9 @@ use lanradio_wire::TrackId;
 pub(super) const MINUTE: u64 = 60 * 50;
 /// Encoding of a song starts when less than this is ready before it.
 const READY: u64 = 30 * MINUTE;
+/// It also waits while this many songs are ready, however short they are. Copying a song takes several round trips, and a leaving node
+/// waits for all of them.
+const READY_SONGS: usize = 100;
 /// A song that has been started is encoded to its end, unless this much is ready.
 const MOST_READY: u64 = 90 * MINUTE;
 /// With this much ready, encoding slows to the background pace.
@@ -208,20 +211,26 @@ impl MusicSource {
             .encoders
             .iter()
             .position(|active| active.is_read && active.is_fallback == fallback);
-        let Some(Job { entry, ready }) = job else {
+        let Some(Job {
+            entry,
+            ready,
+            songs_before,
+        }) = job
+        else {
             if let Some(at) = waiting {
                 self.finish(at, member);
             }
             return Ok(());
         };
-        if self.is_leaving && is_left_to_adopter(entry, ready, member) {
+        let has_enough = ready >= READY || songs_before >= READY_SONGS;
+        if self.is_leaving && is_left_to_adopter(entry, has_enough, member) {
             member.engine.leave_picks();
             if let Some(at) = waiting {
                 self.finish(at, member);
             }
             return Ok(());
         }
-        if ready >= READY && !self.is_urgent {
+        if has_enough && !self.is_urgent {
             return Ok(());
         }
         // What an address serves may have changed since it was stored.
@@ -321,9 +330,9 @@ impl MusicSource {
     }
 }
 
-/// Whether a leaving node can skip encoding this song, which is preceded by `ready` playable frames. Another node can adopt a pick, unless
-/// its file leaves with this node.
-fn is_left_to_adopter(song: EntryId, ready: u64, member: &Member) -> bool {
+/// Whether a leaving node can skip encoding this song. Another node can adopt a pick. One whose file leaves with this node is encoded
+/// unless the node `has_enough` music ready before it.
+fn is_left_to_adopter(song: EntryId, has_enough: bool, member: &Member) -> bool {
     let library = &member.site_library;
     let catalog = member.site_library.catalog();
     let Some(pick) = member
@@ -337,7 +346,7 @@ fn is_left_to_adopter(song: EntryId, ready: u64, member: &Member) -> bool {
     match member.given_item(song) {
         Some(item) => address_of(&item.path).is_some(),
         None => {
-            ready >= READY
+            has_enough
                 || library_song(&catalog, pick)
                     .is_none_or(|song| !library.is_offered_here(song.id()))
         }

@@ -45,6 +45,8 @@ pub struct Holdings {
     safety: BTreeMap<TrackId, Safety>,
     /// When the holders are counted next; `None` means at once.
     count_at: Option<Instant>,
+    /// The watermarks have gone stale since the last count.
+    is_count_overdue: bool,
     /// When the owner watermarks are sent next; `None` means at once.
     notify_at: Option<Instant>,
 }
@@ -94,6 +96,7 @@ impl Holdings {
         let is_stale = has_new_command || has_recovered_song || is_reordered;
         if is_stale {
             self.count_at = None;
+            self.is_count_overdue = true;
         }
         Some(is_stale)
     }
@@ -107,7 +110,13 @@ impl Holdings {
     pub fn poll_due(&mut self, now: Instant) -> bool {
         let is_due = self.count_at.is_none_or(|at| now >= at);
         if is_due {
-            self.count_at = Some(now + COUNT_EVERY * self.weight());
+            // No count is possible for a second after a command. A stretched interval would often reach into the next such second.
+            let weight = if self.is_count_overdue {
+                1
+            } else {
+                self.weight()
+            };
+            self.count_at = Some(now + COUNT_EVERY * weight);
         }
         is_due
     }
@@ -168,6 +177,7 @@ impl Holdings {
         if peers.roster.is_learning(now) {
             return Vec::new();
         }
+        self.is_count_overdue = false;
         if self.safety.is_empty() && !order.iter().any(|entry| is_own(entry)) {
             return Vec::new();
         }

@@ -27,6 +27,8 @@ pub struct Job {
     pub entry: EntryId,
     /// The number of this node's frames that are ready before it.
     pub ready: u64,
+    /// The number of this node's songs that play before it.
+    pub songs_before: usize,
 }
 
 /// What an encoder reports about an encoding.
@@ -179,9 +181,10 @@ impl Supplier {
             !fallback && cued.owner == self.me && matches!(self.progress(cued), Progress::Unencoded)
         });
         let mut passed = 0;
-        for (entry, ready) in self
+        for (songs_before, (entry, ready)) in self
             .coming(view, fallback)
             .take_while(|_| !self.encodings.has_stopped())
+            .enumerate()
         {
             match self.progress(entry) {
                 Progress::Unencoded if self.encodings.is_left_to_adopter(entry) => {
@@ -194,6 +197,7 @@ impl Supplier {
                     return Some(Job {
                         entry: entry.id,
                         ready,
+                        songs_before,
                     });
                 }
                 Progress::Growing(encoding) if !is_read(encoding) && !is_urgent => return None,
@@ -211,6 +215,7 @@ impl Supplier {
         is_due.then_some(Job {
             entry: id,
             ready: 0,
+            songs_before: 0,
         })
     }
 

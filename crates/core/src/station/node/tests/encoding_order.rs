@@ -52,7 +52,8 @@ fn tracks_are_encoded_in_the_order_in_which_they_play() {
         next,
         Some(Job {
             entry: song(1),
-            ready: 100
+            ready: 100,
+            songs_before: 1
         })
     );
     bench.finish(0, 200);
