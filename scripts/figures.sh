@@ -62,12 +62,12 @@ export LANRADIO_BINARY=$target/dist/lanradio
 # Compile first, so that no compiler runs beside a measurement.
 cargo build --locked --profile dist
 cargo bench --locked --bench figures --no-run
-cargo test --workspace --locked --profile optimised --test lan --test files --no-run
+cargo test --workspace --locked --profile optimised --lib --test lan --test files --no-run
 : >"$FIGURES_OUT"
 evict_program
 
 step lan_tests figures
-step cargo test --workspace --locked --profile optimised --test files figures:: -- --ignored --test-threads=1
+step cargo test --workspace --locked --profile optimised --lib --test files figures:: -- --ignored --test-threads=1
 step cargo bench --locked --bench figures -- snapcast resident idle unicast hour memory sync skip waits announce microphone device edits library timetable
 
 cargo bench --quiet --locked --bench figures -- page "$run" >"$target/measurements.md"

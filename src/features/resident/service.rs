@@ -135,7 +135,7 @@ impl ResidentService {
         };
         let cache = cache.get_or_insert_with(|| SongCache::new(disk.cache_bytes, now));
         if let Some(result) = disk.song_writes.poll(now) {
-            cache.handle_written(result, now);
+            cache.handle_written(result, engine.node(), now);
         }
         if let Some(result) = disk.song_reads.poll(now) {
             cache.handle_read(result, engine, store);

@@ -35,6 +35,8 @@ pub(crate) struct SongName {
     pub(super) extras: u8,
     /// `None` if an earlier release or another node has encoded the song.
     pub(super) levelling: Option<Levelling>,
+    /// The first frame. It is 0, and left out of the name, unless the encoding is partial.
+    pub(super) first_frame: u64,
 }
 
 /// What the gain of an encoding was chosen for.
@@ -98,10 +100,19 @@ impl SongName {
         u64::from_be_bytes(std::array::from_fn(|at| finished.hash[at]))
     }
 
+    /// Whether this file is worth writing in place of the `known` one of its song: it is more complete, or is levelled anew.
+    pub(super) fn replaces(self, known: SongName) -> bool {
+        if self.first_frame != known.first_frame {
+            return self.first_frame < known.first_frame;
+        }
+        known.hash == self.hash && known.extras < self.extras
+            || self.levelling.is_some() && self.levelling != known.levelling
+    }
+
     fn parse(name: &str) -> Option<SongName> {
-        let (rest, number) = name.rsplit_once('-')?;
-        let (key, hash) = rest.split_once('-')?;
-        let number: u8 = number.parse().ok()?;
+        let mut parts = name.split('-');
+        let (key, hash) = (parts.next()?, parts.next()?);
+        let number: u8 = parts.next()?.parse().ok()?;
         let parsed = SongName {
             key: SongKey(u128::from_str_radix(key, 16).ok()?),
             hash: u64::from_str_radix(hash, 16).ok()?,
@@ -109,6 +120,7 @@ impl SongName {
             levelling: [Levelling::Song, Levelling::Album]
                 .into_iter()
                 .find(|levelling| *levelling as u8 == number / LEVELLING_FACTOR),
+            first_frame: parts.next().map_or(Ok(0), str::parse).ok()?,
         };
         (parsed.to_string() == name).then_some(parsed)
     }
@@ -127,7 +139,11 @@ impl fmt::Display for SongName {
             self.key.0,
             self.hash,
             self.extras + LEVELLING_FACTOR * levelling
-        )
+        )?;
+        if self.first_frame > 0 {
+            write!(out, "-{}", self.first_frame)?;
+        }
+        Ok(())
     }
 }
 
@@ -191,5 +207,5 @@ fn parse(name: SongName, bytes: &[u8]) -> Option<Box<Loaded>> {
 
 fn track_of(song: &StoredSong) -> Option<WholeTrack> {
     let Finished { frames, hash } = song.finished()?;
-    WholeTrack::verified(song.audio.iter(), frames, hash)
+    WholeTrack::verified(song.audio.iter(), song.first_frame()..frames, hash)
 }

@@ -43,6 +43,7 @@ mod unicast;
 mod unused_stations;
 mod uploads;
 mod waiting;
+mod wear;
 mod world;
 
 use std::path::{Path, PathBuf};

@@ -157,7 +157,7 @@ fn adopter_continues_a_pick_from_the_far_frame() {
 
 #[test]
 #[ignore = "slow"]
-fn power_cut_after_a_far_seek_resumes_there_and_stores_no_part_of_the_song() {
+fn power_cut_after_a_far_seek_resumes_there_and_stores_the_rest_of_the_song_once() {
     let mut world = World::new();
     world.disk.put("hour", 3_600);
     let card = Card::default();
@@ -172,7 +172,7 @@ fn power_cut_after_a_far_seek_resumes_there_and_stores_no_part_of_the_song() {
     world.until("the song", |world| !world[room].songs().is_empty());
     seek(&mut world, room, 55 * MINUTE);
     world.run(70.0);
-    assert_eq!(card.names("songs").len(), 0);
+    assert_eq!(card.names("songs").len(), 1);
     world.kill(room);
     let room = boot(&mut world);
     world.run(8.0);
@@ -182,6 +182,81 @@ fn power_cut_after_a_far_seek_resumes_there_and_stores_no_part_of_the_song() {
         "{runs:?}"
     );
     assert!(world.disk.frames_encoded("hour") < HOUR);
+    assert_eq!(card.contents().songs_written, 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn residents_resume_after_a_far_seek_without_the_sender() {
+    let mut world = World::new();
+    world.disk.put("hour", 3_600);
+    let cards = [Card::default(), Card::default()];
+    let boot = |world: &mut World| {
+        cards
+            .each_ref()
+            .map(|card| world.listen("room", &resident(card)))
+    };
+    let rooms = boot(&mut world);
+    let sender = world.send("desk", &["hour"], &flags());
+    world.until("the song", |world| !world[rooms[0]].songs().is_empty());
+    seek(&mut world, rooms[0], HOUR - MINUTE / 2);
+    world.until("the files", |_| {
+        cards.iter().all(|card| card.names("songs").len() == 1)
+    });
+    world.kill(sender);
+    world.run(2.0);
+    for room in rooms {
+        world.kill(room);
+    }
+    let rooms = boot(&mut world);
+    world.run(40.0);
+    for room in rooms {
+        let runs = world[room].runs();
+        assert!(
+            matches!(runs[..], [("hour", first, count)] if count > 1_000 && first + count == HOUR),
+            "{runs:?}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn stored_part_of_a_song_plays_only_once_and_is_replaced_by_the_whole() {
+    let mut world = World::new();
+    world.disk.put("talk", 900);
+    world.disk.put("next", 10);
+    let card = Card::default();
+    let room = world.listen("room", &resident(&card));
+    // The short song comes first, so that it is stored.
+    let sender = world.send("desk", &["next", "talk"], &looped());
+    world.until("the talk", |world| world[room].songs().contains(&"talk"));
+    seek(&mut world, room, 15 * MINUTE - 1_000);
+    world.kill(sender);
+    world.run(2.0);
+    let is_part = |name: &String| name.matches('-').count() == 3;
+    let parts = || card.names("songs").into_iter().filter(is_part).count();
+    assert_eq!(parts(), 1);
+    world.kill(room);
+    let room = world.listen("room", &resident(&card));
+    world.run(60.0);
+    assert_eq!(world[room].songs()[..4], ["talk", "next", "next", "next"]);
+    let operations = |world: &mut World| {
+        world[room]
+            .member()
+            .engine
+            .node()
+            .plan()
+            .queue()
+            .stamp()
+            .number
+    };
+    let before = operations(&mut world);
+    world.run(10.0);
+    assert!(operations(&mut world) - before < 10);
+
+    world.send("desk", &["next", "talk"], &looped());
+    world.run(300.0);
+    assert_eq!((card.names("songs").len(), parts()), (2, 0));
 }
 
 #[test]

@@ -42,6 +42,8 @@ pub(super) struct Contents {
     /// The bytes written to queues, in whole blocks.
     pub(super) queue_bytes: usize,
     pub(super) songs_written: usize,
+    /// The bytes written to all files, in whole blocks.
+    pub(super) bytes_written: usize,
 }
 
 impl Card {
@@ -92,6 +94,7 @@ impl Disk for Card {
         if contents.fault == Fault::Full {
             return Err(failure(name, ErrorKind::StorageFull));
         }
+        contents.bytes_written += bytes.len().next_multiple_of(BLOCK_BYTES) + BLOCK_BYTES;
         if name.starts_with("songs/") {
             contents.songs_written += 1;
         } else if name.starts_with("queues/") {
@@ -115,6 +118,7 @@ impl Disk for Card {
         let first_block = file.len() / BLOCK_BYTES;
         let end = file.len() + bytes.len();
         let is_full = contents.fault == Fault::Full;
+        contents.bytes_written += (end.div_ceil(BLOCK_BYTES) - first_block) * BLOCK_BYTES;
         if name.starts_with("queues/") {
             contents.queue_bytes += (end.div_ceil(BLOCK_BYTES) - first_block) * BLOCK_BYTES;
         }

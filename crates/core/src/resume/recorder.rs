@@ -23,6 +23,8 @@ const SONG_EVERY: Duration = Duration::from_secs(30);
 const EDIT_EVERY: Duration = Duration::from_millis(200);
 /// How often the position is sampled, so that a recent one is at hand when the station disappears.
 const NOTE_EVERY: Duration = Duration::from_secs(1);
+/// A position that has advanced by more frames than this between two samples is the result of a seek: 10 s.
+const SEEK_FRAMES: u64 = 500;
 /// The file is rewritten when its records carry this many operations, plus two for each entry of the queue.
 const COMPACT_AFTER: usize = 20_000;
 /// The delay after a failed write. It doubles with each further failure, up to [`MAX_RETRY_DELAY`].
@@ -96,6 +98,7 @@ impl Recorder {
         {
             let old = std::mem::replace(&mut self.position, position_of(node, broadcast, side));
             self.has_edit |= (old.broadcast, old.is_paused) != (broadcast, self.position.is_paused);
+            self.has_edit |= is_forward_seek(&old, &self.position);
             self.noted_at = now;
         }
     }
@@ -191,6 +194,12 @@ fn is_edit(op: &Op) -> bool {
             | Op::Expire(_)
             | Op::Receipt(RequestId::Proposal(..), _)
     )
+}
+
+/// A far seek takes effect some time after its command, and the song may be stored only from its target on.
+fn is_forward_seek(old: &Position, new: &Position) -> bool {
+    let cues = old.cues.first().zip(new.cues.first());
+    cues.is_some_and(|((old_song, from), (song, to))| song == old_song && *to > from + SEEK_FRAMES)
 }
 
 fn position_of(node: &Node, broadcast: Broadcast, side: Side) -> Position {

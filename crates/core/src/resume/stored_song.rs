@@ -71,6 +71,11 @@ impl StoredSong {
         self.packets.finished
     }
 
+    /// The number of the first frame in [`StoredSong::audio`]. It is 0 unless a seek has skipped the song's beginning.
+    pub fn first_frame(&self) -> u64 {
+        self.packets.first
+    }
+
     /// Its description as the encoding of `entry`, without the artwork.
     pub fn recording_for(&self, entry: &Entry) -> Recording {
         let (encoding, packets) = rebase(self.encoding, &self.packets, entry);
@@ -84,7 +89,8 @@ impl StoredSong {
     /// The file's contents.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut file = Vec::new();
-        sections::push_value(&mut file, &(self.encoding, &self.packets));
+        let description = (self.encoding, &self.packets, self.packets.first);
+        sections::push_value(&mut file, &description);
         for list in self.joints.iter().chain([&self.audio]) {
             sections::push(&mut file, &list.0);
         }
@@ -94,10 +100,13 @@ impl StoredSong {
 
     /// Reads a file. None if any part of it is damaged.
     pub fn parse(mut file: &[u8]) -> Option<StoredSong> {
-        let (encoding, packets): (TrackId, Packets) = sections::take_value(&mut file)?;
+        let ((encoding, mut packets), rest): ((TrackId, Packets), _) =
+            postcard::take_from_bytes(sections::take(&mut file)?).ok()?;
+        // The files of earlier releases have no first frame.
+        packets.first = postcard::from_bytes(rest).unwrap_or(0);
         packets
             .finished
-            .filter(|finished| (1..=MAX_FRAMES).contains(&finished.frames))?;
+            .filter(|finished| packets.first < finished.frames && finished.frames <= MAX_FRAMES)?;
         let mut section = || sections::take(&mut file).map(<[u8]>::to_vec);
         Some(StoredSong {
             encoding,
@@ -167,6 +176,21 @@ mod tests {
                 [None, None]
             );
         }
+    }
+
+    #[test]
+    fn first_frame_is_stored_and_is_0_in_a_file_without_one() {
+        let whole = StoredSong::of(&entry(1, 5)).unwrap();
+        let mut partial = whole.clone();
+        partial.packets.first = 1;
+        assert_eq!(StoredSong::parse(&partial.to_bytes()), Some(partial));
+
+        let mut file = Vec::new();
+        sections::push_value(&mut file, &(whole.encoding, &whole.packets));
+        for _ in 0..5 {
+            sections::push(&mut file, &[]);
+        }
+        assert_eq!(StoredSong::parse(&file), Some(whole));
     }
 
     #[test]

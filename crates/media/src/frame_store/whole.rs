@@ -1,5 +1,7 @@
 //! Tracks that enter the frame store in one piece, from a resident's disk.
 
+use std::ops::Range;
+
 use super::FrameStore;
 use crate::copied_track::CopiedTrack;
 use lanradio_wire::TrackId;
@@ -9,17 +11,17 @@ use lanradio_wire::TrackId;
 pub struct WholeTrack(CopiedTrack);
 
 impl WholeTrack {
-    /// Builds a track from its packets. Returns `None` unless there are `frames` valid packets with this `hash`.
+    /// Builds a track from its packets. Returns `None` unless they are valid, are exactly these `frames`, and have this `hash`.
     pub fn verified<'a>(
         packets: impl Iterator<Item = &'a [u8]>,
-        frames: u64,
+        frames: Range<u64>,
         hash: [u8; 32],
     ) -> Option<WholeTrack> {
         let mut track = CopiedTrack::new(TrackId([0; 16]));
-        for (k, packet) in (0..).zip(packets) {
+        for (k, packet) in (frames.start..).zip(packets) {
             track.insert(k, packet).ok()?;
         }
-        (track.end() == frames && track.digest(0..frames)?.0 == hash).then_some(WholeTrack(track))
+        (track.end() == frames.end && track.digest(frames)?.0 == hash).then_some(WholeTrack(track))
     }
 
     /// The memory that it occupies, in bytes.

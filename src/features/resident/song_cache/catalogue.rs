@@ -67,6 +67,11 @@ impl Catalogue {
         self.search != Search::Done
     }
 
+    /// Whether no song of the queue is on disk.
+    pub(super) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
     /// Adds an entry if its song is on disk.
     pub(super) fn note(&mut self, entry: &SharedEntry, index: &Index) {
         if index.get(SongKey::of(entry)).is_some() {

@@ -1,9 +1,11 @@
 //! The songs that are on disk, the cache's limit, and the choice of what to evict.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crate::features::resident::song_files::{SongKey, SongName};
+use lanradio_wire::time::Instant;
 
 /// The limit without `--disk-cache`: 37 hours at 128 kbit/s.
 const DEFAULT_BYTES: u64 = 2 << 30;
@@ -11,6 +13,10 @@ const DEFAULT_BYTES: u64 = 2 << 30;
 const MAX_SONGS: usize = 10_000;
 /// Files take whole blocks of this size.
 const BLOCK_BYTES: u64 = 4_096;
+/// The limit ignores changes below this fraction of itself. Otherwise a log that grows and is rotated would keep replacing songs.
+const STEADY_WITHIN: u64 = 32;
+/// The space of files that have vanished is left free for this long after the last of them.
+const YIELDS_FOR: Duration = Duration::from_secs(24 * 3_600);
 
 /// How soon a song plays; lower is sooner.
 pub(super) type Distance = (usize, u64);
@@ -23,6 +29,9 @@ pub(super) struct Index {
     /// The value of `--disk-cache`.
     asked_bytes: Option<u64>,
     limit_bytes: u64,
+    /// The size of the files that have vanished, and until when their space is left free. A full disk deletes songs for the sake of
+    /// other files, and would do so again each time that they were stored.
+    yielded: Option<(u64, Instant)>,
     /// Counts reads and writes.
     uses: u64,
 }
@@ -42,14 +51,18 @@ impl Index {
         }
     }
 
-    /// Forgets all files.
-    pub(super) fn clear(&mut self) {
-        *self = Index::new(self.asked_bytes);
+    pub(super) fn limit_bytes(&self) -> u64 {
+        self.limit_bytes
     }
 
     /// The name and size of a song's file.
     pub(super) fn get(&self, key: SongKey) -> Option<(SongName, u64)> {
         self.files.get(&key).map(|file| (file.name, file.bytes))
+    }
+
+    /// Like [`Index::get`], for a file that has its song from the beginning.
+    pub(super) fn whole(&self, key: SongKey) -> Option<(SongName, u64)> {
+        self.get(key).filter(|(name, _)| name.first_frame == 0)
     }
 
     /// The names of all files.
@@ -86,15 +99,50 @@ impl Index {
         Some(file.name)
     }
 
+    /// Makes the index agree with a listing of the folder. Returns the files that a newer one of the same song has superseded.
+    pub(super) fn handle_listed(
+        &mut self,
+        files: Vec<(SongName, u64)>,
+        now: Instant,
+    ) -> Vec<SongName> {
+        let listed = BTreeSet::from_iter(files.iter().map(|(name, _)| name.key));
+        for name in Vec::from_iter(self.names()) {
+            if !listed.contains(&name.key) {
+                self.handle_vanished(name.key, now);
+            }
+        }
+        let mut superseded = Vec::new();
+        for (name, bytes) in files {
+            if self.get(name.key).is_none_or(|(known, _)| known != name) {
+                superseded.extend(self.insert(name, bytes));
+            }
+        }
+        superseded
+    }
+
+    /// Forgets a file that something else has deleted.
+    pub(super) fn handle_vanished(&mut self, key: SongKey, now: Instant) {
+        if let Some((_, bytes)) = self.get(key) {
+            let earlier = self.yielded.map_or(0, |(bytes, _)| bytes);
+            self.yielded = Some((earlier + bytes, now + YIELDS_FOR));
+            self.remove(key);
+        }
+    }
+
     /// Derives the limit from the free space plus the cache's own size. Even with `--disk-cache`, a tenth of that is left for the queue.
-    pub(super) fn set_free(&mut self, free_bytes: Option<u64>) {
+    pub(super) fn set_free(&mut self, free_bytes: Option<u64>, now: Instant) {
+        self.yielded.take_if(|(_, until)| now >= *until);
         let space = free_bytes
             .unwrap_or(u64::MAX)
-            .saturating_add(self.used_bytes);
-        self.limit_bytes = match self.asked_bytes {
+            .saturating_add(self.used_bytes)
+            .saturating_sub(self.yielded.map_or(0, |(bytes, _)| bytes));
+        let limit_bytes = match self.asked_bytes {
             Some(asked) => asked.min(space / 10 * 9),
             None => DEFAULT_BYTES.min(space / 4),
         };
+        if limit_bytes.abs_diff(self.limit_bytes) > self.limit_bytes / STEADY_WITHIN {
+            self.limit_bytes = limit_bytes;
+        }
     }
 
     /// Whether the cache holds nothing, although the user has not turned it off.
@@ -145,6 +193,13 @@ impl Index {
         Some(victims)
     }
 
+    /// The files to evict because the limit has shrunk.
+    pub(super) fn excess(&self, upcoming: &BTreeMap<SongKey, Distance>) -> Vec<SongName> {
+        self.victims(0, (0, 0), upcoming)
+            .or_else(|| self.victims(0, (0, 0), &BTreeMap::new()))
+            .unwrap_or_default()
+    }
+
     fn fits(&self, bytes: u64, evicted: usize, freed_bytes: u64) -> bool {
         let needed = self
             .used_bytes
@@ -175,6 +230,7 @@ mod tests {
             hash: 0,
             extras: 0,
             levelling: None,
+            first_frame: 0,
         }
     }
 
@@ -183,7 +239,7 @@ mod tests {
         let limit = |asked, free| {
             let mut index = Index::new(asked);
             index.insert(name(1), SONG);
-            index.set_free(Some(free));
+            index.set_free(Some(free), Instant::default());
             index.limit_bytes
         };
         assert_eq!(limit(None, 1 << 40), 2 << 30);
@@ -193,12 +249,38 @@ mod tests {
     }
 
     #[test]
+    fn space_of_a_vanished_song_is_left_free_for_a_day_unless_there_is_plenty() {
+        let start = Instant::default();
+        let mut index = Index::new(Some(100 * SONG));
+        index.insert(name(1), SONG);
+        index.handle_vanished(name(1).key, start);
+        for (free, now, has_room) in [
+            (2 * SONG, start, false),
+            (3 * SONG, start, true),
+            (2 * SONG, start + YIELDS_FOR, true),
+        ] {
+            index.set_free(Some(free), now);
+            assert_eq!(index.has_room(SONG), has_room, "{free}");
+        }
+    }
+
+    #[test]
+    fn small_change_of_the_free_space_evicts_nothing() {
+        let mut index = Index::new(None);
+        index.insert(name(1), SONG);
+        for (free, fits) in [(3 * SONG, true), (3 * SONG - 999, true), (SONG, false)] {
+            index.set_free(Some(free), Instant::default());
+            assert_eq!(index.has_room(0), fits, "{free}");
+        }
+    }
+
+    #[test]
     fn unwanted_songs_go_oldest_first_and_then_those_that_play_last() {
         let mut index = Index::new(Some(4 * SONG));
         for number in [1, 2, 3, 4, 2] {
             index.insert(name(number), SONG);
         }
-        index.set_free(None);
+        index.set_free(None, Instant::default());
         let upcoming = BTreeMap::from([(name(1).key, (1, 10)), (name(3).key, (1, 30))]);
         let victims = |songs, place| index.victims(songs * SONG, (1, place), &upcoming);
         assert_eq!(victims(1, 99), Some(vec![name(4)]));

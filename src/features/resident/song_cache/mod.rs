@@ -9,13 +9,16 @@
 //!
 //! A saved song that passes through again is checked, so that a damaged file is replaced while another node still supplies it.
 //!
-//! * `index`: the files and their limit; `catalogue`: their entries in the queue
+//! The folder is listed regularly, because the storage layer deletes songs when another file finds the disk full.
+//!
+//! * `index`: the files and their limit; `wear`: what a full cache may write; `catalogue`: their entries in the queue
 //! * `saving`: from memory to disk; `supply`: from disk to the station
 
 mod catalogue;
 mod index;
 mod saving;
 mod supply;
+mod wear;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -32,12 +35,13 @@ use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, TrackId};
 use saving::Saving;
 pub(crate) use saving::{copy_of, whole_songs};
+use wear::{Admission, Allowance};
 
 /// How often the frame store is checked while the queue does not change.
 const REVIEW_EVERY: Duration = Duration::from_secs(1);
 /// The pause between two steps of a long task.
 const STEP_EVERY: Duration = Duration::from_millis(5);
-/// After a failure, nothing is written for this long. A cache that is too small rechecks the free space at the same interval.
+/// The interval between listings, which find vanished files and the free space. After a failure, nothing is written for this long.
 const LIST_AGAIN: Duration = Duration::from_secs(600);
 /// A file is checked at most once in this time.
 const CHECK_EVERY: Duration = Duration::from_secs(24 * 3_600);
@@ -53,14 +57,15 @@ pub(crate) struct SongCache {
     /// When the first listing was requested; `None` once it has arrived.
     listing_since: Option<Instant>,
     /// When to list the folder again.
-    lists_at: Option<Instant>,
+    lists_at: Instant,
     reading: Option<Reading>,
     /// The songs whose files have a newer format.
     foreign: BTreeSet<SongKey>,
     /// The songs whose files were recently written, read or checked, and when this set is next cleared.
     checked: (BTreeSet<SongKey>, Instant),
-    /// The copies in memory that do not match their hashes.
-    mismatched: BTreeSet<TrackId>,
+    /// The copies in memory that are not stored before the next listing: they do not match their hashes, or are not worth the wear.
+    declined: BTreeSet<TrackId>,
+    allowance: Allowance,
     /// How this node has levelled the encodings that it has made from files.
     levellings: BTreeMap<TrackId, Levelling>,
     /// The songs that are read whatever their level, because their files could not be.
@@ -100,11 +105,12 @@ impl SongCache {
             catalogue: Catalogue::default(),
             writer: Writer::Listing,
             listing_since: Some(now),
-            lists_at: None,
+            lists_at: now + LIST_AGAIN,
             reading: None,
             foreign: BTreeSet::new(),
             checked: (BTreeSet::new(), now + CHECK_EVERY),
-            mismatched: BTreeSet::new(),
+            declined: BTreeSet::new(),
+            allowance: Allowance::default(),
             levellings: BTreeMap::new(),
             tolerated: BTreeSet::new(),
             too_small: None,
@@ -124,9 +130,7 @@ impl SongCache {
         now: Instant,
     ) {
         self.latest = now;
-        if matches!(self.writer, Writer::Idle | Writer::Failed)
-            && self.lists_at.take_if(|at| now >= *at).is_some()
-        {
+        if matches!(self.writer, Writer::Idle | Writer::Failed) && now >= self.lists_at {
             self.writer = Writer::Listing;
             self.jobs.push_back(SongJob::List);
         }
@@ -149,9 +153,12 @@ impl SongCache {
         }
         supply::take_back(&self.index, engine, store);
         if supply::is_needed(engine.node()) {
-            let window =
+            let mut window =
                 self.catalogue
                     .window(engine.node(), &self.index, supply::window_bytes(store));
+            if window.is_empty() && !self.catalogue.is_searching() {
+                window.extend(supply::substitute(engine.node(), &self.index));
+            }
             supply::make_room(&window, kept_bytes, false, &self.index, engine, store);
             if let Some((entry, name)) = supply::lend(&window, &self.index, engine, store) {
                 self.read(entry, name);
@@ -178,7 +185,7 @@ impl SongCache {
         let suits = |name: &SongName| {
             wanted.is_none() || name.levelling == wanted || self.tolerated.contains(&key)
         };
-        let file = self.index.get(key).filter(|(name, _)| suits(name));
+        let file = self.index.whole(key).filter(|(name, _)| suits(name));
         match file.filter(|(_, bytes)| *bytes <= store.budget_bytes()) {
             Some(_) if store.is_full() => return true,
             Some((name, _)) => self.read(entry.id, name),
@@ -210,7 +217,7 @@ impl SongCache {
     pub(crate) fn tolerate(&mut self, entry: &SharedEntry, wanted: Option<Levelling>) -> bool {
         let key = SongKey::of(entry);
         let is_refused = |(name, _): (SongName, u64)| wanted.is_some() && name.levelling != wanted;
-        self.index.get(key).is_some_and(is_refused) && self.tolerated.insert(key)
+        self.index.whole(key).is_some_and(is_refused) && self.tolerated.insert(key)
     }
 
     /// Handles the result of a [`SongJob::Read`].
@@ -230,7 +237,9 @@ impl SongCache {
             if let Err(StorageError::Newer(_)) = result {
                 self.foreign.insert(name.key);
             }
-            if file.is_some() {
+            if file.is_some() && result.is_ok() {
+                self.handle_vanished(name.key);
+            } else if file.is_some() {
                 self.index.remove(name.key);
             }
             return;
@@ -259,9 +268,17 @@ impl SongCache {
     }
 
     /// Handles the result of any other job.
-    pub(crate) fn handle_written(&mut self, result: Result<SongDone, StorageError>, now: Instant) {
+    pub(crate) fn handle_written(
+        &mut self,
+        result: Result<SongDone, StorageError>,
+        node: &Node,
+        now: Instant,
+    ) {
+        self.latest = now;
         match (std::mem::replace(&mut self.writer, Writer::Idle), result) {
-            (_, Ok(SongDone::Listed(files, free_bytes))) => self.handle_listed(files, free_bytes),
+            (_, Ok(SongDone::Listed(files, free_bytes))) => {
+                self.handle_listed(files, free_bytes, node)
+            }
             (Writer::Writing(song), Ok(SongDone::Written(bytes, free_bytes))) => {
                 if let Some((entry, name)) = song {
                     if bytes > 0 {
@@ -271,34 +288,34 @@ impl SongCache {
                         // Two encodings of one song with different levels would otherwise replace each other for ever.
                         self.levellings.remove(&entry.encoding);
                     } else {
-                        self.mismatched.insert(entry.encoding);
+                        self.declined.insert(entry.encoding);
                     }
                     self.last_review = None;
                 }
-                self.index.set_free(free_bytes);
+                self.index.set_free(free_bytes, now);
             }
             (Writer::Checking(key), result) => {
-                if !matches!(
-                    result,
-                    Ok(SongDone::Checked(true)) | Err(StorageError::Newer(_))
-                ) {
-                    self.index.remove(key);
+                match result {
+                    Ok(SongDone::Checked(true)) | Err(StorageError::Newer(_)) => {}
+                    Ok(_) => self.handle_vanished(key),
+                    Err(_) => {
+                        self.index.remove(key);
+                    }
                 }
                 self.last_review = None;
             }
             _ => {
                 self.writer = Writer::Failed;
-                self.lists_at = Some(now + LIST_AGAIN);
+                self.lists_at = now + LIST_AGAIN;
             }
         }
         self.listing_since = None;
     }
 
-    /// The stored songs whose source files are known.
+    /// The whole stored songs whose source files are known.
     pub(crate) fn songs(&self) -> impl Iterator<Item = (SourceId, SongName)> {
-        self.index
-            .names()
-            .filter_map(|name| Some((name.key.source()?, name)))
+        let whole = self.index.names().filter(|name| name.first_frame == 0);
+        whole.filter_map(|name| Some((name.key.source()?, name)))
     }
 
     /// A value that changes with [`SongCache::songs`].
@@ -322,26 +339,29 @@ impl SongCache {
         (is_busy || !self.jobs.is_empty()).then_some(self.latest + STEP_EVERY)
     }
 
-    fn handle_listed(&mut self, files: Vec<(SongName, u64)>, free_bytes: Option<u64>) {
-        self.index.clear();
-        let files = files
-            .into_iter()
-            .filter(|(name, _)| !self.foreign.contains(&name.key));
-        let mut victims: Vec<_> = files
-            .filter_map(|(name, bytes)| self.index.insert(name, bytes))
-            .collect();
-        self.index.set_free(free_bytes);
-        // Evict files if the limit has shrunk.
-        victims.extend(
-            self.index
-                .victims(0, (0, 0), &Default::default())
-                .unwrap_or_default(),
-        );
+    fn handle_listed(&mut self, mut files: Vec<(SongName, u64)>, free: Option<u64>, node: &Node) {
+        let before = self.index.state();
+        files.retain(|(name, _)| !self.foreign.contains(&name.key));
+        let mut victims = self.index.handle_listed(files, self.latest);
+        self.index.set_free(free, self.latest);
+        victims.extend(self.index.excess(&self.catalogue.upcoming(node)));
+        if self.index.state() != before {
+            self.catalogue = Catalogue::default();
+        }
         if !victims.is_empty() {
             self.write(victims, None);
         }
-        self.catalogue = Catalogue::default();
+        self.declined.clear();
+        self.lists_at = self.latest + LIST_AGAIN;
         self.last_review = None;
+    }
+
+    /// Forgets a file that was not found. Others may have gone with it, because the disk is full.
+    fn handle_vanished(&mut self, key: SongKey) {
+        self.index.handle_vanished(key, self.latest);
+        if !matches!(self.writer, Writer::Failed) {
+            self.lists_at = self.latest;
+        }
     }
 
     fn read(&mut self, entry: EntryId, name: SongName) {
@@ -354,7 +374,7 @@ impl SongCache {
 
     /// Begins to save the song that plays soonest, among those that are in memory but not on disk.
     fn save_next(&mut self, node: &Node, store: &FrameStore) {
-        self.mismatched.retain(|encoding| store.has(*encoding));
+        self.declined.retain(|encoding| store.has(*encoding));
         let plan = node.plan();
         let queue = plan.queue();
         let played = queue.encoded().filter(|entry| !queue.is_upcoming(entry.id));
@@ -362,12 +382,9 @@ impl SongCache {
             .scheduled(node.play_position())
             .chain(queue.encoded_ahead())
             .chain(played)
-            .filter(|entry| !self.mismatched.contains(&entry.encoding));
+            .filter(|entry| !self.declined.contains(&entry.encoding));
         let is_new = |name: SongName| {
-            let is_better = |(known, _): (SongName, u64)| {
-                known.hash == name.hash && known.extras < name.extras
-                    || name.levelling.is_some() && name.levelling != known.levelling
-            };
+            let is_better = |(known, _): (SongName, u64)| name.replaces(known);
             self.index.get(name.key).is_none_or(is_better) && !self.foreign.contains(&name.key)
         };
         let mut is_too_small = false;
@@ -378,27 +395,24 @@ impl SongCache {
             is_too_small |= !self.index.could_hold(bytes);
             self.index.could_hold(bytes).then_some((entry, name, bytes))
         });
-        if is_too_small {
-            self.lists_at.get_or_insert(self.latest + LIST_AGAIN);
-            if next.is_none() && self.index.is_unused() {
-                self.too_small.get_or_insert(true);
-            }
+        if is_too_small && next.is_none() && self.index.is_unused() {
+            self.too_small.get_or_insert(true);
         }
+        drop(songs);
         let Some((entry, name, bytes)) = next else {
             return;
         };
         self.catalogue.prune(queue, &self.index);
-        let victims = match catalogue::distance(queue, &catalogue::scheduled(node), entry) {
-            _ if self.index.has_room(bytes) => Some(Vec::new()),
-            Some(distance) if !self.catalogue.is_searching() => {
-                self.index
-                    .victims(bytes, distance, &self.catalogue.upcoming(node))
+        let cache = (&self.index, &self.catalogue);
+        let victims = match self.allowance.admit(entry, bytes, cache, node, self.latest) {
+            Admission::Replaces(victims) => victims,
+            Admission::Waits => return,
+            Admission::Declined => {
+                self.declined.insert(entry.encoding);
+                return;
             }
-            _ => None,
         };
-        if let Some(saving) =
-            victims.and_then(|victims| Saving::begin(entry.clone(), name, victims, store))
-        {
+        if let Some(saving) = Saving::begin(entry.clone(), name, victims, store) {
             self.writer = Writer::Copying(saving);
             self.copy(store);
         }

@@ -42,11 +42,11 @@ impl Saving {
             song.artwork = picture.as_ref().into();
         }
         Some(Saving {
+            next: entry.first_frame(),
             entry,
             name,
             song,
             victims,
-            next: 0,
         })
     }
 
@@ -67,7 +67,7 @@ pub(crate) fn whole_songs<'a>(
     store: &'a FrameStore,
 ) -> impl Iterator<Item = (SourceId, &'a SharedEntry)> {
     let entries = node.plan().queue().encoded();
-    let whole = entries.filter(|entry| !entry.is_radio() && is_held(entry, store));
+    let whole = entries.filter(|entry| !entry.is_radio() && entry.is_held_by(store));
     whole.filter_map(|entry| Some((entry.source?, entry)))
 }
 
@@ -91,10 +91,11 @@ fn with_joints(entry: &Entry, store: &FrameStore) -> Option<StoredSong> {
     Some(song)
 }
 
-/// Whether the frame store holds all of a finished song, with its joints.
-pub(super) fn is_held(entry: &Entry, store: &FrameStore) -> bool {
+/// Whether the frame store holds all of a finished encoding, with its joints. It may be a partial one.
+fn is_held(entry: &Entry, store: &FrameStore) -> bool {
     let has_all = |(asset, length): (Asset, Option<u64>)| {
-        length.is_some_and(|length| asset.held_from(0, store) >= length)
+        let first = entry.first_packet(asset);
+        length.is_some_and(|length| first + asset.held_from(first, store) >= length)
     };
     entry.is_whole() && entry.assets().all(has_all)
 }
@@ -126,6 +127,7 @@ pub(super) fn file_of(entry: &Entry, queue: &Queue, store: &FrameStore) -> Optio
         hash: SongName::hash_of(packets.finished?),
         extras: entry.assets().count() as u8 - 1 + u8::from(picture.is_some()),
         levelling: None,
+        first_frame: packets.first,
     };
     let picture_bytes = picture.map_or(0, |picture| picture.as_ref().len() as u64);
     Some((

@@ -2,11 +2,11 @@
 
 use super::catalogue;
 use super::index::Index;
-use super::saving::is_held;
+use super::wear;
 use crate::features::resident::song_files::{Loaded, SongKey, SongName};
 use lanradio_core::engine::Engine;
 use lanradio_core::resume::stored_song::JOINTS;
-use lanradio_core::station::queue::{EntryId, SharedEntry};
+use lanradio_core::station::queue::{EntryId, MAX_PLAYED, SharedEntry};
 use lanradio_core::station::supplier::{EncoderEvent, Recording};
 use lanradio_core::station::timeline::KEPT_FRAMES;
 use lanradio_core::station::{Frames, Node};
@@ -33,6 +33,22 @@ pub(super) fn is_needed(node: &Node) -> bool {
             .any(|entry| node.is_unsupplied(entry))
 }
 
+/// The stored song to play again if a resumed station has no other. That is only for a list that is too long to be stored ahead; any
+/// other waits for its sender.
+pub(super) fn substitute(node: &Node, index: &Index) -> Option<SharedEntry> {
+    let plan = node.plan();
+    let queue = plan.queue();
+    if !plan.timeline.spans().is_empty() || queue.next().is_some() {
+        return None;
+    }
+    let is_substitute = |entry: &&SharedEntry| {
+        let file = index.whole(SongKey::of(entry));
+        file.is_some_and(|(_, bytes)| wear::list_exceeds(index.limit_bytes(), queue, entry, bytes))
+    };
+    let mut played = queue.passed().take(MAX_PLAYED);
+    played.find(is_substitute).cloned()
+}
+
 /// Supplies the window's songs that are in memory, up to the first one that must be read from disk. Returns that song and its file.
 pub(super) fn lend(
     window: &[SharedEntry],
@@ -43,13 +59,18 @@ pub(super) fn lend(
     let scheduled = catalogue::scheduled(engine.node());
     for entry in window {
         let file = index.get(SongKey::of(entry));
-        let Some((name, _)) = file.filter(|(_, bytes)| {
-            *bytes <= store.budget_bytes() && engine.node().is_unsupplied(entry)
+        // A part of a song only serves to resume it.
+        let takes_part =
+            entry.packets.is_none() && engine.node().plan().queue().is_cued_midway(entry.id);
+        let Some((name, _)) = file.filter(|(name, bytes)| {
+            *bytes <= store.budget_bytes()
+                && engine.node().is_unsupplied(entry)
+                && (name.first_frame == 0 || takes_part)
         }) else {
             continue;
         };
         match entry.packets.as_deref() {
-            Some(packets) if is_held(entry, store) => {
+            Some(packets) if entry.is_held_by(store) => {
                 let recording = Recording {
                     encoding: entry.encoding,
                     packets: packets.clone(),
@@ -117,7 +138,7 @@ pub(super) fn make_room(
     let is_spare = |entry: &&SharedEntry| {
         !needed.contains(&entry.id)
             && (drops_copies || entry.is_encoded_by(me) && entry.owner != me)
-            && index.get(SongKey::of(entry)).is_some()
+            && index.whole(SongKey::of(entry)).is_some()
     };
     let mut spare: Vec<TrackId> = plan
         .queue()
@@ -137,7 +158,7 @@ pub(super) fn take_back(index: &Index, engine: &mut Engine, store: &FrameStore) 
     let scheduled = catalogue::scheduled(engine.node());
     let queue = engine.node().plan().queue();
     let own = queue.encoded().filter(|entry| {
-        entry.owner == me && entry.is_encoded_by(me) && index.get(SongKey::of(entry)).is_some()
+        entry.owner == me && entry.is_encoded_by(me) && index.whole(SongKey::of(entry)).is_some()
     });
     let is_gone = |entry: &&SharedEntry| {
         let first = entry.first_frame();

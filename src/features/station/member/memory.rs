@@ -189,7 +189,7 @@ impl Member {
             return;
         };
         let is_half_full = self.frames.bytes_held() > self.frames.budget_bytes() / 2;
-        // A resident can store only a whole song.
+        // A resident can store only a whole encoding.
         let is_spare = !plan.queue().is_looped() && (self.song_cache.is_none() || is_half_full);
         if (is_spare || span.end().is_none() && is_half_full)
             && let Some((Asset::Audio(encoding), played)) =

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::schedule::is_held;
 use super::{HORIZON_FRAMES, Notice, PLANNED_FRAMES, Planning, known_end};
-use crate::station::queue::{Entry, Loss, Op, Presence, SharedEntry, Turn};
+use crate::station::queue::{Entry, Loss, MAX_PLAYED, Op, Presence, SharedEntry, Turn};
 use crate::station::replication::ELIGIBLE_FRAMES;
 use crate::station::timeline::Span;
 use lanradio_wire::asset::Asset;
@@ -130,6 +130,29 @@ impl Planning<'_> {
         encoded.any(|entry| entry.owner == owner && self.peers.is_present(entry.supplier()))
     }
 
+    /// Whether a present node supplies this song in place of its owner.
+    fn is_lent(&self, entry: &Entry) -> bool {
+        entry.supplier() != entry.owner && self.peers.is_present(entry.supplier())
+    }
+
+    /// Moves a played song that a resident lends to the cursor, if a resumed station has nothing else to play.
+    pub(super) fn repeat_lent(&mut self) {
+        let queue = self.plan.queue();
+        let is_stranded = self.plan.timeline.spans().is_empty()
+            && queue.next().or_else(|| queue.next_fallback()).is_none();
+        let Some((cued, _)) = queue.cued().filter(|_| is_stranded) else {
+            return;
+        };
+        let lent = queue
+            .passed()
+            .take(MAX_PLAYED)
+            .find(|entry| self.is_lent(entry));
+        if let Some(id) = lent.map(|entry| entry.id) {
+            self.apply(Op::Move(id, Some(cued)));
+            self.apply(Op::Cue(id, 0));
+        }
+    }
+
     /// Skips the `next` song of the queue or the fallback if its frames will never arrive. Returns whether the queue has changed.
     pub(super) fn skip_lost(&mut self, next: Option<(SharedEntry, u64)>) -> bool {
         let Some((entry, from)) = next else {
@@ -140,11 +163,16 @@ impl Planning<'_> {
             return true;
         }
         if from < entry.first_frame() {
-            let is_abandoned = !self.can_restart(&entry);
-            if is_abandoned {
+            if self.can_restart(&entry) {
+                return false;
+            }
+            if from > 0 && self.is_lent(&entry) {
+                // The stored position can be older than the seek, or be rewound by the buffer.
+                self.apply(Op::Cue(entry.id, entry.first_frame()));
+            } else {
                 self.forget_packets(&entry); // a resident may lend the whole song
             }
-            return is_abandoned;
+            return true;
         }
         // The fallback gives way only once enough of the song is held. If the remainder is shorter, it must be marked as ending there.
         let awaits_more = entry.turn != Turn::Fallback

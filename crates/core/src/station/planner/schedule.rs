@@ -30,6 +30,7 @@ impl Planning<'_> {
             self.review_cued();
             return;
         }
+        self.repeat_lent();
         self.cut_lost(next);
         self.switch_fallback();
         self.shuffle_laps();

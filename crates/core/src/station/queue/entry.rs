@@ -208,8 +208,8 @@ pub struct Packets {
     /// The packets are a recording of a radio, so another encoding of the entry would contain different sound.
     #[n(5)]
     pub is_radio: bool,
-    /// The first frame, which begins a block. It is 0 unless the encoding is *partial*: it leaves out the part that a seek has skipped. Only
-    /// whole encodings are stored.
+    /// The first frame, which begins a block. It is 0 unless the encoding is *partial*: it leaves out the part that a seek has skipped. A
+    /// song file stores it after the other fields.
     #[n(6)]
     #[serde(skip)]
     pub first: u64,

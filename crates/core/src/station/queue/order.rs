@@ -55,6 +55,13 @@ impl Queue {
         self.state.cursor.cued()
     }
 
+    /// Whether the cursor of either list is in the middle of this song.
+    pub fn is_cued_midway(&self, id: EntryId) -> bool {
+        let cursors = [self.state.cursor, self.state.fallback_cursor];
+        let is_midway = |cursor: &Cursor| matches!(cursor, Cursor::At(cued, 1..) if *cued == id);
+        cursors.iter().any(is_midway)
+    }
+
     /// The entries that will be scheduled, in that order. A loop gives one full lap. A song that repeats comes first, followed by those
     /// that would play without it.
     pub fn playable(&self) -> impl Iterator<Item = &SharedEntry> {

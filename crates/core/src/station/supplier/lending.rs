@@ -88,11 +88,12 @@ impl Supplier {
                 loan.packets.clone(),
                 loan.label.artwork,
             );
+            // The leader discards a partial encoding when its song is to play from the beginning, and it must not be offered again.
+            let is_wanted = !peers.is_present(known.supplier())
+                && (loan.first_frame() == 0 || plan.queue().is_cued_midway(id));
             if known.owner == self.me && !self.encodings.contains(id) {
                 self.keep_own(entry);
-            } else if known.owner != self.me
-                && (known.is_encoded_by(self.me) || !peers.is_present(known.supplier()))
-            {
+            } else if known.owner != self.me && (known.is_encoded_by(self.me) || is_wanted) {
                 self.station.loans.insert(id, entry);
             }
         }
