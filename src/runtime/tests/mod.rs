@@ -28,6 +28,7 @@ mod quorum;
 mod radio;
 mod resuming;
 mod seeking;
+mod short_songs;
 mod simulation;
 mod site_library;
 mod slow_links;
@@ -44,6 +45,7 @@ mod unicast;
 mod unused_stations;
 mod uploads;
 mod waiting;
+mod wear;
 mod world;
 
 use std::path::{Path, PathBuf};
