@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use super::folder::Folder;
 use super::site_file::FILE;
 use super::slots::lock_slot;
-use lanradio_sys::system::files::{make_private_folder, sync_folder};
+use crate::base::state_folder;
+use lanradio_sys::system::files::sync_folder;
 
 /// The most such nodes of one user and one group.
 const MAX_FOLDERS: u32 = 8;
@@ -22,10 +23,10 @@ pub(crate) fn has_site(state: &Path, group: u64) -> bool {
 
 /// Locks a folder. It is one with a stored site only if the node `reads` that first. It blocks.
 pub(crate) fn claim(state: &Path, group: u64, reads: bool) -> Folder {
+    state_folder::prepare(state);
     let stored = stored(state, group).into_iter().filter(|_| reads);
     for path in stored.chain(all(state, group).filter(|path| !has_file(path))) {
-        let made = make_private_folder(state).and_then(|()| fs::create_dir_all(&path));
-        match made.and_then(|()| lock_slot(&path)) {
+        match fs::create_dir_all(&path).and_then(|()| lock_slot(&path)) {
             Ok(None) => {}
             // Without a lock, writing will report the cause.
             lock => return Folder::at(path, lock.ok().flatten()),

@@ -234,7 +234,7 @@ impl<P: Platform> Services<P> {
                 self.review_problems();
                 reply.send(Ok(self.site_report().at(self.now())));
             }
-site_service::Output::Role(caller, reply) => reply.send(Ok(self.rights(caller))),
+            site_service::Output::Role(caller, reply) => reply.send(Ok(self.rights(caller))),
         }
     }
 
