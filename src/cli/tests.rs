@@ -76,6 +76,8 @@ const LINES: &[(&str, &[&str])] = &[
     ("site export", NEITHER),
     ("site import", BOTH),
     ("site reset", BOTH),
+    ("site undo", BOTH),
+    ("site join", BOTH),
     ("schedule", NEITHER),
     ("schedule list today", NEITHER),
     ("schedule add 08:00 --announce bell", NAME),

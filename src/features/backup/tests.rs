@@ -56,6 +56,11 @@ fn furnished() -> Contents {
 
 const BACKUP: &str = r#"{
   "lanradio_site": 3,
+  "settings": {
+    "site": {
+      "max_volume": 100
+    }
+  },
   "speakers": {
     "00000000000000ab": {
       "name": "Café \"Nord\"",
@@ -94,7 +99,9 @@ fn backup_has_the_timetable_but_not_the_alarm() {
         document.merge(&key, &field);
     }
     let backup = text_of(&document);
-    assert_eq!(values_of(backup.as_bytes()).unwrap(), values[..2]);
+    let mut saved = values_of(backup.as_bytes()).unwrap();
+    saved.retain(|(key, _)| key.table != "settings");
+    assert_eq!(saved, values[..2]);
     let error = values_of(backup.replace("08:00", "28:00").as_bytes()).unwrap_err();
     assert!(error.to_string().contains("row 00a1b2 of the table rules"));
 }

@@ -97,6 +97,8 @@ fn room_returns_by_itself_after_a_power_cut_across_the_boundary() {
     let card = Card::default();
     let (mut world, hall, terrace) = cafe(&card);
     move_terrace(&mut world, hall, Some("News"));
+    // A move does not wait for the disk.
+    world.run(3.0);
     world.kill(terrace);
     world.kill(hall);
     let terrace = world.listen("terrace", &resident(&card));

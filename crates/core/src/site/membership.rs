@@ -76,7 +76,8 @@ impl RunningSite {
             return self.adopts(other, time_us);
         }
         // The rest of the other site may be about to be heard.
-        if other.may_be_stray() && !self.is_blank() && heard_for < MERGES_WITHIN {
+        let is_new_box = self.is_blank() && self.identity.residents == 1;
+        if other.may_be_stray() && !is_new_box && heard_for < MERGES_WITHIN {
             return false;
         }
         // Computers that have just booted may not have the time yet, on which the age of a site depends.

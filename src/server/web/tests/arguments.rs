@@ -82,7 +82,7 @@ const OBEYED: &str = r#"
     site/remove-station   | {"station":"jazz"}                          | RemoveStation("jazz")
     playlists/save        | {"name":"a","songs":[]}                     | SavePlaylist("a", [])
     playlists/add         | {"name":"a","songs":[]}                     | AddToPlaylist("a", [])
-    playlists/remove      | {"name":"a","position":1}                   | RemoveFromPlaylist("a", 1)
+    playlists/remove      | {"name":"a","position":1}                   | RemoveFromPlaylist("a", [1])
     playlists/move        | {"name":"a","position":1,"to":2}            | MoveInPlaylist("a", 1, 2)
     playlists/rename      | {"name":"a","new_name":"b"}                 | RenamePlaylist("a", "b")
     playlists/delete      | {"name":"a"}                                | DeletePlaylist("a")
