@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::renames::RENAMES;
 use super::stamps;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
@@ -27,6 +26,8 @@ const MAX_HISTORY_FIELDS: usize = 8_000;
 const MAX_FORGETTABLE: usize = 8_192;
 /// The table of the latest changes, whose rows sort by age.
 pub(super) const HISTORY: &str = "history";
+/// The table of renames. It has a row for each kind of thing, and a column for each rename.
+pub const RENAMES: &str = "renames";
 pub(super) const RULES: &str = "rules";
 pub(super) const PLAYLISTS: &str = "playlists";
 pub(super) const RADIOS: &str = "radios";

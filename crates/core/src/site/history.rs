@@ -4,24 +4,17 @@
 //! that the edit wrote. The document itself drops the oldest rows.
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::num::ParseIntError;
-use std::str::FromStr;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 
+use super::change_id::ChangeId;
 use super::document::{Changes, Document, HISTORY, hash};
 use super::refusal::Refusal;
 use super::room_settings::ROOM_SETTINGS;
 use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT};
 use super::{long_text, stamps};
 use lanradio_wire::site::{Field, Key, Stamp, Value};
-
-/// Identifies a change. A change has a greater id than all that its author knew. It is displayed as 16 hexadecimal digits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(into = "String", try_from = "String")]
-pub struct ChangeId(u64);
 
 /// One edit of saved things.
 #[derive(Debug, Serialize, Deserialize)]
@@ -139,35 +132,6 @@ impl Written {
         let field = document.field(&self.key);
         field.is_some_and(|field| stamps::is_amended(self.stamp, field.stamp))
             || hash(&document.value(&self.key)) == self.value
-    }
-}
-
-impl fmt::Display for ChangeId {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{:016x}", self.0)
-    }
-}
-
-impl FromStr for ChangeId {
-    type Err = ParseIntError;
-
-    fn from_str(text: &str) -> Result<ChangeId, ParseIntError> {
-        u64::from_str_radix(text, 16).map(ChangeId)
-    }
-}
-
-impl From<ChangeId> for String {
-    fn from(id: ChangeId) -> String {
-        id.to_string()
-    }
-}
-
-impl TryFrom<String> for ChangeId {
-    type Error = &'static str;
-
-    fn try_from(text: String) -> Result<ChangeId, &'static str> {
-        text.parse()
-            .map_err(|_| "the id of a change has 16 hexadecimal digits")
     }
 }
 

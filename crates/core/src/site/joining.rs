@@ -6,11 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::document::{Document, HISTORY, PLAYLISTS, RADIOS, RULES, is_kept};
+use super::document::{Document, HISTORY, PLAYLISTS, RADIOS, RENAMES, RULES, is_kept};
 use super::journal::Journal;
 use super::membership::{self, BOOTED_WITHIN, MERGES_WITHIN, RunningSite};
 use super::merges::Replacement;
-use super::renames::RENAMES;
 use super::schema::{SPEAKERS, STATIONS};
 use super::{Neighbour, Output, Refusal, SETTLES_AFTER, Site, hash, origins};
 use lanradio_wire::site::{Field, Identity, Key};

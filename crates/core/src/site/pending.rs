@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::change_id::ChangeId;
 use super::document::Document;
-use super::history::ChangeId;
 use super::journal::Journal;
 use super::neighbours::Neighbour;
 use super::stamps;

@@ -1,6 +1,6 @@
 //! The reasons why an edit of the site is refused.
 
-use super::history::ChangeId;
+use super::change_id::ChangeId;
 use lanradio_wire::site::Key;
 
 /// The most rooms or ids that an error lists.

@@ -7,14 +7,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::document::{Changes, Document, hash};
+use super::document::{Changes, Document, RENAMES, hash};
 use super::schema::{NAME, REPLACES, as_text, checked_name, text};
 use super::view::{SpeakerView, View};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, SpeakerId, Stamp, Value};
 
-/// The table of renames. It has a row for each kind of thing, and a column for each rename.
-pub const RENAMES: &str = "renames";
 /// The digits of an id that `lanradio rooms` shows. With fewer, a rule for the room `B204` or `Cafe` could match another speaker's id.
 pub const MIN_ID_DIGITS: usize = 8;
 

@@ -6,9 +6,10 @@ mod tuning;
 
 use std::collections::BTreeSet;
 
+use super::change_id::ChangeId;
 use super::document::{Changes, Document, RULES};
 use super::guests::GuestMode;
-use super::history::{Change, ChangeId};
+use super::history::Change;
 use super::networks::{self, Network};
 use super::refusal::Refusal;
 use super::renames::{self, Renames};
