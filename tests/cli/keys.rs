@@ -62,8 +62,9 @@ fn keys_do_what_the_commands_do() {
             });
         };
         volume(95, false);
+        // The second step is over the default limit.
         person.types(b"++m");
-        volume(105, true);
+        volume(100, true);
         person.types(b"?");
         listener.wait_stderr("space: pause");
         person.types(b"q");

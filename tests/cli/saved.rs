@@ -69,11 +69,10 @@ fn playlist_is_edited_played_and_saved_from_the_queue() {
     let room = room(&studio, "--library music");
     wait_for_songs(&studio, 3);
     assert!(text_of(&studio, "playlist").contains("no playlists"));
-    studio.run("playlist add Früh&Spät two").exits(0).says(&[
-        "saved two",
-        "in the playlist Früh&Spät",
-        "no resident",
-    ]);
+    studio
+        .run("playlist add Früh&Spät two")
+        .exits(0)
+        .says(&["saved two", "in the playlist Früh&Spät"]);
     for line in [
         "add FRÜH&SPÄT one",
         "add früh&spät three",

@@ -106,14 +106,23 @@ fn a_resident_stores_a_sound_repairs_it_from_another_node_and_deletes_it() {
     second.kill();
 
     fs::write(path, &intact[..intact.len() / 2]).unwrap();
-    let (third, _) = node(&studio, "hall", "--resident");
+    let (third, page) = node(&studio, "hall", "--resident");
     third.wait_stderr("is damaged");
     wait_until("the repair", || {
         file().is_some_and(|(_, contents)| contents == intact)
     });
 
     studio.run("schedule sound remove gong.wav").exits(0);
-    wait_until("the deletion", || {
-        file().is_none() && stored(&studio, "yard").is_empty()
-    });
+    let copies = || {
+        let files = ["hall", "yard"].map(|room| stored(&studio, room)).concat();
+        files.iter().filter(|(_, bytes)| *bytes == intact).count()
+    };
+    // The last 16 removed sounds are kept for an undo.
+    for number in 0..16 {
+        assert_eq!(copies(), 2);
+        let tone = tone_file(100, 500.0 + 50.0 * number as f64);
+        assert_eq!(upload(page, "name=other.wav", &tone).0, 200);
+        studio.run("schedule sound remove other.wav").exits(0);
+    }
+    wait_until("the deletion", || copies() == 0);
 }

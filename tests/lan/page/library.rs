@@ -152,7 +152,7 @@ fn phone_shows_all_sections_the_lengths_of_tracks_and_an_artist_first() {
     phone.tap("Playlists");
     phone.tap("New playlist");
     phone.enter("dialog input", "Lunch\n");
-    phone.wait("$('.toast').textContent.includes('No resident computer')");
+    phone.wait("$('.toast').textContent.includes('Created “Lunch”')");
     phone.tap("Albums");
     phone.tap("Dawn");
     phone.wait("$$('.songs .row > small').filter(length => length.offsetWidth).length === 4");

@@ -63,7 +63,6 @@ fn rules_are_added_listed_disabled_and_removed() {
         "added rule",
         "next due on",
         "time zone is now Europe/Berlin",
-        "no resident",
         "no passphrase",
     ]);
     in_zone("Asia/Tokyo", line).says(&["already has this", "this computer is in Asia/Tokyo"]);
@@ -267,6 +266,9 @@ days                    type      label
 2090-04-10..2090-04-14  holiday   Easter
 2090-06-30              short     Sports
 2090-09-01              no bells
+
+title in calendars  type
+Easter              holiday
 ";
     assert_eq!(text(&studio, "schedule day"), expected);
 
@@ -276,7 +278,7 @@ days                    type      label
         .run("schedule holidays term.ics")
         .exits(0)
         .says(&["keep it: 2090-04-10..2090-04-14"]);
-    assert!(!text(&studio, "schedule day").contains("holiday"));
+    assert!(!text(&studio, "schedule day").contains("holiday   Easter"));
 }
 
 #[test]
@@ -454,10 +456,6 @@ fn alarm_names_the_rooms_in_which_it_cannot_sound() {
     wait_until("two rooms", || {
         text(&studio, "rooms").matches("online").count() == 2
     });
-    let added = studio
-        .run("schedule add 2090-01-01 08:00 --announce bell")
-        .exits(0);
-    assert!(!added.stderr.contains("no resident"), "{}", added.stderr);
     gym.signal(nix::sys::signal::Signal::SIGTERM);
     gym.wait();
     wait_until("gym to be offline", || {
