@@ -226,7 +226,6 @@ impl Building {
         for _ in 0..self.choose(&[1, 4]) {
             self.edit(&mut desk, Setting::Name)?;
         }
-        self.save_radio(&mut desk)?;
         if whole.model.music != Music::Off && self.choose(&[false, true]) {
             self.start_music(&mut desk);
         }
@@ -235,7 +234,7 @@ impl Building {
         if self.choose(&[false, true]) {
             self.reboot(&desk, &desk.rooms);
         }
-        // A box that has never met the site keeps its additions, but overrules no setting.
+        // A box without rules, playlists or radios joins by itself, and overrules no setting.
         desk.model.settings.clear();
         *whole = self.unite(whole, &desk)?;
         Ok(())

@@ -80,6 +80,8 @@ const OBEYED: &str = r#"
     site/networks         | {"networks":[]}                             | GuestNetworks([])
     site/unicast          | {"on":true}                                 | Unicast(true)
     site/remove-station   | {"station":"jazz"}                          | RemoveStation("jazz")
+    site/undo             | {}                                          | UndoChange
+    site/join             | {}                                          | JoinSite
     playlists/save        | {"name":"a","songs":[]}                     | SavePlaylist("a", [])
     playlists/add         | {"name":"a","songs":[]}                     | AddToPlaylist("a", [])
     playlists/remove      | {"name":"a","position":1}                   | RemoveFromPlaylist("a", [1])

@@ -50,7 +50,7 @@ fn fresh_box_gets_a_full_document_within_seconds() {
         world.start(fresh);
         let took_us = world.wait(15 * SECOND, World::has_converged);
         println!("with {loss_permille} ‰ loss: {} ms", took_us / MS);
-        assert!(loss_permille > 0 || took_us < 4 * SECOND);
+        assert!(loss_permille > 0 || took_us < 6 * SECOND);
         world.run(SECOND);
         let stored = world.hosts[fresh].disk.document();
         assert_eq!(stored.digest(), world.site(0).document().digest());

@@ -57,6 +57,8 @@ struct Run {
     edits: Vec<(usize, Setting)>,
     /// The edits that were confirmed as stored, each with the hosts whose disks had it then.
     stored: Vec<(Open, Vec<usize>)>,
+    /// The fields of the edits that were refused because no disk took them.
+    refused: Vec<(Key, Field)>,
 }
 
 impl Setting {
@@ -103,6 +105,7 @@ impl Run {
             open: BTreeMap::new(),
             edits: Vec::new(),
             stored: Vec::new(),
+            refused: Vec::new(),
         }
     }
 
@@ -208,8 +211,11 @@ impl Run {
                 self.stored.push((open, holders));
             }
         }
-        self.open
-            .retain(|ticket, _| !world.unstored.contains(ticket));
+        let refused = self
+            .open
+            .extract_if(.., |ticket, _| world.unstored.contains(ticket));
+        self.refused
+            .extend(refused.flat_map(|(_, open)| open.fields));
         self.open.retain(|_, open| {
             let editor = world.hosts[open.editor.0].process.as_ref();
             editor.is_some_and(|editor| editor.site.process() == open.editor.1)
@@ -288,6 +294,14 @@ impl Run {
             if !(self.world.hosts[target].is_resident && running.contains(&target)) {
                 continue;
             }
+            let document = self.world.site(*holder).document();
+            let is_taken_back = |(key, refused): &(Key, Field)| {
+                let mut stamp = refused.stamp;
+                stamp.author.0 += 1;
+                open.fields.iter().any(|(own, _)| own == key)
+                    && document.field(key).is_some_and(|now| now.stamp == stamp)
+            };
+            let is_overruled = self.refused.iter().any(is_taken_back);
             let rivals = self
                 .edits
                 .iter()
@@ -295,9 +309,12 @@ impl Run {
             let position = |is_it: &dyn Fn(&Setting) -> bool| {
                 rivals.clone().position(|(_, setting)| is_it(setting))
             };
-            let shown =
-                position(&|setting| setting.is_in(self.world.settings(target))).ok_or_else(lost)?;
-            if Some(shown) < position(&|setting| *setting == open.setting) {
+            let shown = position(&|setting| setting.is_in(self.world.settings(target)));
+            if shown.is_none() && is_overruled {
+                self.world
+                    .count(Counter::Excused(excuses::REFUSED_EDIT_WINS));
+            } else if Some(shown.ok_or_else(lost)?) < position(&|setting| *setting == open.setting)
+            {
                 self.world
                     .count(Counter::Excused(excuses::EARLIER_EDIT_WINS));
             }
