@@ -89,7 +89,7 @@ fn export_to_a_full_disk_keeps_the_previous_file() {
 #[test]
 fn restore_onto_a_full_disk_names_the_sounds_that_are_not_stored() {
     let studio = Studio::new();
-    studio.tone("gong.wav", 2_000, 440.0);
+    studio.tone("gong.wav", 10_000, 440.0);
     let old = studio.listener("listen --output null --resident");
     studio
         .run("schedule add 08:00 --announce gong.wav")
@@ -103,6 +103,13 @@ fn restore_onto_a_full_disk_names_the_sounds_that_are_not_stored() {
     let _new = studio.start_with(&on_small_disk, "listen --output null --resident");
     wait_until("the new room", || studio.run("rooms").code() == Some(0));
     disk.fill();
+    let refused = studio.run("site import site.json").exits(1);
+    refused.says(&["nothing was changed", "is full"]);
+
+    // This leaves space for the site's file, but not for the sound.
+    let filler = studio.path("small/filler");
+    let bytes = fs::read(&filler).unwrap();
+    fs::write(&filler, &bytes[24 << 10..]).unwrap();
     let restored = studio.run("site import site.json").exits(0);
     restored.says(&["could not store these sounds: gong.wav"]);
 }

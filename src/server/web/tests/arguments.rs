@@ -207,6 +207,8 @@ fn field_of_another_command_is_refused_unless_it_is_null_or_harmless() {
             let is_harmless = rows(HARMLESS).any(|[fields, commands, except]| {
                 is_among(field, fields) && is_among(name, commands) && !is_among(name, except)
             });
+            // No earlier release had these commands, so they need to tolerate nothing.
+            let is_harmless = is_harmless && !["site/undo", "site/join"].contains(&name);
             let outcome = server.post(path, &with(body, field, json!("x")));
             if fields(operation).contains(field) {
                 assert!(!outcome.is_refused("takes no field"), "{path} {field}");
