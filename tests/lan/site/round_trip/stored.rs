@@ -30,8 +30,11 @@ impl Stored {
         };
         wait_until("the same site on all disks", || {
             let documents = folders.each_ref().map(|folder| document(folder));
-            let files = folders.each_ref().map(|folder| files(folder));
             stored.values = values(&documents[0]);
+            let mut files = folders.each_ref().map(|folder| files(folder));
+            for files in &mut files {
+                files.retain(|(name, _)| !stored.is_removed_sound(name));
+            }
             stored.files = files.iter().flatten().cloned().collect();
             let sounds = count(&stored.values, "sounds.sound");
             sounds > 0
@@ -44,6 +47,14 @@ impl Stored {
                     .all(|files| count(files, "resident/1/sounds/") == sounds)
         });
         stored
+    }
+
+    /// Whether this is the file of a sound that is kept only for an undo.
+    fn is_removed_sound(&self, file: &str) -> bool {
+        file.strip_prefix("resident/1/sounds/").is_some_and(|id| {
+            let mut values = self.values.iter();
+            !values.any(|(column, value)| column == "sounds.sound" && value.contains(id))
+        })
     }
 
     pub(super) fn assert_restored(&self, new: &Stored) {
