@@ -326,7 +326,7 @@ impl NackScheduler {
         }
         if is_first {
             self.excess_requests = self.excess_requests.saturating_sub(REQUESTS_PER_REPAIR);
-            self.await_later_answers(index, (holder, last_asked_at), now);
+            self.await_later_answers(index, holder, (first_asked_at, last_asked_at), now);
         }
         if let Some(known) = self.holders.get_mut(&holder) {
             known.reset_timeouts();
@@ -340,14 +340,17 @@ impl NackScheduler {
     fn await_later_answers(
         &mut self,
         answered: FrameIndex,
-        (holder, asked_at): (SocketAddr, Instant),
+        holder: SocketAddr,
+        (first_asked_at, asked_at): (Instant, Instant),
         now: Instant,
     ) {
         let previous = self.holders.get(&holder).map(|known| known.answered_me_at);
         let spacing = now.since(previous.map_or(asked_at, |at| at.max(asked_at)));
         let overdue_at = now + (spacing * 3 / 2).min(MAX_RTO);
         for (_, wanted) in self.wanted.range_mut(answered..) {
-            if wanted.asked_at.is_some_and(|(_, at)| at == asked_at) {
+            // A repetition may have split the first request, whose answers are arriving nonetheless.
+            let shared_request = |(first, last)| first == first_asked_at || last == asked_at;
+            if wanted.asked_at.is_some_and(shared_request) {
                 wanted.ask_at = wanted.ask_at.map(|at| at.max(overdue_at));
             }
         }
