@@ -9,8 +9,8 @@ import { call } from './node.js';
 import { upcoming } from './queue.js';
 import { get, post } from './requests.js';
 import { queueTopic, shownStation, showsOwnStation, stationLabel, toStation, usedStations } from './stations.js';
-import { notify, state } from './store.js';
-import { count, isSameName, titleOf, withNote } from './text.js';
+import { notify } from './store.js';
+import { count, isSameName, titleOf } from './text.js';
 
 /** The most songs of another station's queue that are saved as a playlist. */
 const MOST_SAVED = 1000;
@@ -44,35 +44,25 @@ async function edit(request, message, undo) {
   return isDone;
 }
 
-/**
- * Like `edit`, but warns if no disk will keep the result.
- * @param {ApiRequest<CommandRoute>} request
- * @param {string} message
- */
-function save(request, message) {
-  const warning = 'No resident computer is storing it, so it lasts only while lanradio is running somewhere. See “lanradio setup”.';
-  return edit(request, withNote(message, state.site.residents ? '' : warning));
-}
-
 export const rescan = () => edit(post('library/rescan'), 'Checking the folders for changes');
 
 /** @param {string} name */
-export const createPlaylist = name => save(post('playlists/save', { name, songs: [] }), `Created “${name}”`);
+export const createPlaylist = name => edit(post('playlists/save', { name, songs: [] }), `Created “${name}”`);
 
 /**
  * @param {string} name
  * @param {LibraryChoice} choice
  */
-export const addToPlaylist = (name, choice) => save(post('playlists/add', { name, ...choice }), `Added to “${name}”`);
+export const addToPlaylist = (name, choice) => edit(post('playlists/add', { name, ...choice }), `Added to “${name}”`);
 
 /** @param {string} name */
 export async function saveQueue(name) {
   const message = `Saved the queue as “${name}”`;
-  if (showsOwnStation()) return save(post('playlists/save', { name, queue: true }), message);
+  if (showsOwnStation()) return edit(post('playlists/save', { name, queue: true }), message);
   const queue = await call(toStation(get('queue', { around: MOST_SAVED }))).catch(error => notify(error.message));
   if (!queue) return false;
   const songs = [...queue.songs.filter(song => song.state === 'playing'), ...upcoming(queue)];
-  return save(post('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }), message);
+  return edit(post('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }), message);
 }
 
 /**
@@ -109,7 +99,7 @@ export const deletePlaylist = name => edit(post('playlists/delete', { name }), `
  * @param {string} name
  * @param {string} address
  */
-export const saveRadio = (name, address) => save(post('radios/save', { name, address }), `Saved “${name}”`);
+export const saveRadio = (name, address) => edit(post('radios/save', { name, address }), `Saved “${name}”`);
 
 /**
  * @param {string} name

@@ -53,7 +53,6 @@ export const EMPTY_SITE = {
   unicast: false,
   max_volume_percent: null,
   host_name: null,
-  residents: 0,
 };
 
 export const state = {

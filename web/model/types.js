@@ -19,7 +19,7 @@
  * @typedef {Api.Station} Station
  * @typedef {Api.Radio} Radio
  * @typedef {Pick<Api.Site, 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
- *   | 'guest_uploads' | 'guest_networks' | 'wish_limit' | 'unicast' | 'max_volume_percent' | 'host_name' | 'residents'>
+ *   | 'guest_uploads' | 'guest_networks' | 'wish_limit' | 'unicast' | 'max_volume_percent' | 'host_name'>
  *   & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
  * @typedef {Api.MissingSong & Partial<Omit<Api.Song, keyof Api.MissingSong>>} Song
