@@ -111,7 +111,7 @@ fn other_files_are_refused_with_a_reason() {
     for (text, reason) in [
         (String::new(), "not a backup"),
         ("{}".into(), "not a backup"),
-        (BACKUP[..60].into(), "line 4"),
+        (BACKUP[..50].into(), "line 4"),
         (BACKUP.replace("40", "4.5"), "whole number"),
         (
             BACKUP.replace("Nord", &"x".repeat(MAX_VALUE_BYTES)),

@@ -67,10 +67,11 @@ impl Building {
         self.violation.take().map_or(Ok(()), Err)
     }
 
-    /// An overruled edit and a laptop that has vanished stay listed, and are no fault of the site.
+    /// An overruled edit, a newcomer's backup and a laptop that has vanished stay listed, and are no fault of the site.
     fn check_no_faults(&mut self) -> Result<(), Violation> {
         let is_fault = |problem: &Problem| {
-            problem.code != Code::EditOverruled && problem.room.as_deref() != Some("laptop")
+            ![Code::EditOverruled, Code::SiteGivenUp].contains(&problem.code)
+                && problem.room.as_deref() != Some("laptop")
         };
         let listeners = Vec::from_iter(self.listeners.keys().copied());
         let lists = listeners.into_iter().flat_map(|id| self.world.problems(id));
