@@ -116,6 +116,7 @@ fn songs_that_have_vanished_from_a_disk_with_room_are_stored_again() {
     assert_eq!(card.names("songs").len(), 2);
 }
 
+#[cfg(unix)]
 mod figures {
     use testkit::figure::{Figure, Goal, Topic};
 

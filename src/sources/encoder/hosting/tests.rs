@@ -1,5 +1,8 @@
 //! A relaying encoder and a host, joined without a network.
 
+// The test kit is built only for Unix.
+#![cfg(unix)]
+
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
