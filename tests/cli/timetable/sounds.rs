@@ -115,11 +115,14 @@ fn a_resident_stores_a_sound_repairs_it_from_another_node_and_deletes_it() {
     studio.run("schedule sound remove gong.wav").exits(0);
     let copies = || {
         let files = ["hall", "yard"].map(|room| stored(&studio, room)).concat();
-        files.iter().filter(|(_, bytes)| *bytes == intact).count()
+        // A removed sound is stored again under another name.
+        let sample = &intact[intact.len() / 2..][..64];
+        let is_copy = |bytes: &[u8]| bytes.windows(64).any(|part| part == sample);
+        files.iter().filter(|(_, bytes)| is_copy(bytes)).count()
     };
     // The last 16 removed sounds are kept for an undo.
     for number in 0..16 {
-        assert_eq!(copies(), 2);
+        wait_until("both copies", || copies() == 2);
         let tone = tone_file(100, 500.0 + 50.0 * number as f64);
         assert_eq!(upload(page, "name=other.wav", &tone).0, 200);
         studio.run("schedule sound remove other.wav").exits(0);

@@ -30,11 +30,8 @@ impl Stored {
         };
         wait_until("the same site on all disks", || {
             let documents = folders.each_ref().map(|folder| document(folder));
+            let files = folders.each_ref().map(|folder| files(folder));
             stored.values = values(&documents[0]);
-            let mut files = folders.each_ref().map(|folder| files(folder));
-            for files in &mut files {
-                files.retain(|(name, _)| !stored.is_removed_sound(name));
-            }
             stored.files = files.iter().flatten().cloned().collect();
             let sounds = count(&stored.values, "sounds.sound");
             sounds > 0
@@ -47,14 +44,6 @@ impl Stored {
                     .all(|files| count(files, "resident/1/sounds/") == sounds)
         });
         stored
-    }
-
-    /// Whether this is the file of a sound that is kept only for an undo.
-    fn is_removed_sound(&self, file: &str) -> bool {
-        file.strip_prefix("resident/1/sounds/").is_some_and(|id| {
-            let mut values = self.values.iter();
-            !values.any(|(column, value)| column == "sounds.sound" && value.contains(id))
-        })
     }
 
     pub(super) fn assert_restored(&self, new: &Stored) {
@@ -108,9 +97,17 @@ fn values(document: &Document) -> BTreeSet<(String, String)> {
 fn files(folder: &Path) -> BTreeSet<(String, String)> {
     let entries = WalkDir::new(folder).into_iter().flatten();
     let files = entries.filter_map(|entry| {
-        let hash = blake3::hash(&fs::read(entry.path()).ok()?);
+        let contents = fs::read(entry.path()).ok()?;
         let name = entry.path().strip_prefix(folder).unwrap();
-        Some((name.display().to_string(), hash.to_string()))
+        let is_removed = name.starts_with("resident/1/sounds") && is_kept_for_undo(&contents);
+        let hash = blake3::hash(&contents);
+        (!is_removed).then(|| (name.display().to_string(), hash.to_string()))
     });
     files.collect()
+}
+
+/// Whether this is the file of a removed sound. Such a sound is named by a line break and its id.
+fn is_kept_for_undo(sound: &[u8]) -> bool {
+    let is_name = |bytes: &[u8]| bytes[0] == b'\n' && bytes[1..].iter().all(u8::is_ascii_hexdigit);
+    sound.windows(33).any(is_name)
 }
