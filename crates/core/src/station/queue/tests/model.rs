@@ -209,8 +209,11 @@ fn check_indexes(queue: &Queue) {
             .encoded()
             .eq(all().filter(|entry| entry.packets.is_some()))
     );
-    let is_playable =
-        |entry: &&SharedEntry| queue.is_upcoming(entry.id) && queue.unavailable(entry).is_none();
+    let is_playable = |entry: &&SharedEntry| {
+        queue.is_upcoming(entry.id)
+            && !queue.has_had_last_lap(entry.id)
+            && queue.unavailable(entry).is_none()
+    };
     let mut expected: Vec<_> = queue.entries().filter(is_playable).collect();
     expected.sort_by_key(|entry| queue.rank(entry.id));
     // The next lap waits for a sender that is still adding.
