@@ -211,11 +211,11 @@ impl Run {
                 self.stored.push((open, holders));
             }
         }
-        let refused = self
-            .open
-            .extract_if(.., |ticket, _| world.unstored.contains(ticket));
-        self.refused
-            .extend(refused.flat_map(|(_, open)| open.fields));
+        for ticket in &world.unstored {
+            let refused = self.open.remove(ticket);
+            self.refused
+                .extend(refused.into_iter().flat_map(|open| open.fields));
+        }
         self.open.retain(|_, open| {
             let editor = world.hosts[open.editor.0].process.as_ref();
             editor.is_some_and(|editor| editor.site.process() == open.editor.1)
