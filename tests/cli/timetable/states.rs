@@ -170,6 +170,8 @@ fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume
         "site/volume",
         &json!({ "room": "hall", "percent": 45 }),
     );
+    // A volume does not wait for the disk, but a later setting does.
+    post(&studio, "site/name", &json!({ "name": "Nord" }));
     hall.kill();
     let hall = main_room(&studio, "--resident");
     hall.wait_nth_event("stats", 4);
