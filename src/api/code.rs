@@ -44,7 +44,7 @@ codes! {
         Conflict, NotLeader, NoQueueCopy, QueueFull, IncompleteTrack, NothingPlaying, SongNotQueued, MusicUnavailable,
         NotEncodedYet, LiveOnAir, NothingToUndo, NoAnnouncement, NoRooms, NotARoom, AmbiguousRoom, RoomIsOff,
         RoomIsOnline, FixedSetting, StationInUse, NoSuchPosition, PlaylistExists, LimitReached, OutdatedNode,
-        MusicStopped, RadioOnAir, SongRepeats, AlreadyWished,
+        MusicStopped, RadioOnAir, SongRepeats, AlreadyWished, StaleRevision, NeedsConfirmation,
     ],
     413 => [TooLarge],
     415 => [UnsupportedMediaType],

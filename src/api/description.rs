@@ -13,6 +13,7 @@ use serde_json::{Map, Value, json};
 use super::access::Permission;
 use super::command::{Command, Route};
 use super::endpoint::{Endpoint, Form, UNNAMED};
+use super::guard::GuardFields;
 use super::http::response::{ErrorBody, JSON};
 use super::request::Request;
 use super::schema::CommandId;
@@ -88,7 +89,7 @@ impl Description {
             .post(path, paragraphs.next().unwrap().trim_end_matches('.'))
             .command_body(input_schema::<C>())
             .json::<C::Response>()
-            .permission(C::Request::PERMISSION);
+            .request::<C::Request>();
         if let Some(details) = paragraphs.next() {
             operation.details(&details);
         }
@@ -235,8 +236,14 @@ impl Operation<'_> {
         self
     }
 
-    /// Takes the permission from the request that the route makes.
-    pub(crate) fn request<R: Request>(self) -> Self {
+    /// Takes the permission from the request that the route makes, and adds the conditions of an edit to its body.
+    pub(crate) fn request<R: Request>(mut self) -> Self {
+        if R::IS_GUARDED && self.fields()["requestBody"]["content"][JSON].is_object() {
+            let guard = input_schema::<GuardFields>();
+            for (name, field) in guard["properties"].as_object().unwrap() {
+                self.body_schema()["properties"][name] = field.clone();
+            }
+        }
         self.permission(R::PERMISSION)
     }
 

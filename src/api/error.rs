@@ -273,17 +273,20 @@ fn code_of_site_edit(refusal: &site::Refusal) -> ErrorCode {
         Refusal::StationInUse(_) => ErrorCode::StationInUse,
         Refusal::NoSuchPlaylist(_) => ErrorCode::NoSuchPlaylist,
         Refusal::NoSuchRadio(_) => ErrorCode::NoSuchRadio,
-        Refusal::NoSuchPosition { .. } => ErrorCode::NoSuchPosition,
+        Refusal::NoSuchPosition { .. } | Refusal::NoSuchEntry(_) => ErrorCode::NoSuchPosition,
         Refusal::PlaylistExists(_) => ErrorCode::PlaylistExists,
         Refusal::PlaylistTooLong(_)
         | Refusal::TooManyPlaylists { .. }
         | Refusal::TooManyRadios(_)
         | Refusal::Full => ErrorCode::LimitReached,
         Refusal::NothingToUndo => ErrorCode::NothingToUndo,
-        Refusal::NoSuchChange(_) => ErrorCode::NotFound,
-        Refusal::ChangedSince(_) | Refusal::NoOtherSite | Refusal::LoginWithoutPassphrase => {
-            ErrorCode::Conflict
-        }
+        Refusal::NoSuchChange => ErrorCode::NotFound,
+        Refusal::Stale(_) => ErrorCode::StaleRevision,
+        Refusal::SideEffects(_) => ErrorCode::NeedsConfirmation,
+        Refusal::ChangedSince(_)
+        | Refusal::RadioExists(_)
+        | Refusal::NoOtherSite
+        | Refusal::LoginWithoutPassphrase => ErrorCode::Conflict,
         Refusal::Invalid(_) => ErrorCode::InvalidRequest,
         Refusal::Busy => ErrorCode::Busy,
     }

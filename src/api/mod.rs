@@ -11,6 +11,7 @@ pub(crate) mod description;
 pub(crate) mod endpoint;
 pub mod error;
 pub(crate) mod fields;
+pub(crate) mod guard;
 pub mod handle;
 pub mod http;
 pub mod json_list;

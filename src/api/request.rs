@@ -20,6 +20,8 @@ pub trait Request: fmt::Debug + Send + 'static {
     const PERMISSION: Permission;
     /// How far the request reaches.
     const SCOPE: Scope = Scope::Station;
+    /// Whether its commands take the fields of a [`Guard`](lanradio_core::site::Guard).
+    const IS_GUARDED: bool = false;
 }
 
 /// A request that waits for its response.

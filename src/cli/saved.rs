@@ -239,8 +239,9 @@ pub(super) fn playlist(
         PlaylistAction::Move { playlist, from, to } => {
             let command = MoveInPlaylist {
                 name: playlist.clone(),
-                position: *from,
-                to: *to,
+                position: Some(*from),
+                to: Some(*to),
+                ..MoveInPlaylist::default()
             };
             let line = format!(
                 "moved song {} of {playlist} to position {}",
@@ -302,6 +303,7 @@ fn remove(removal: &Removal, client: &mut CommandClient<'_>) -> Result<(), AppEr
         count => format!("removed {count} songs from {name}"),
     };
     let command = RemoveFromPlaylist {
+        entry: None,
         name: name.clone(),
         position: None,
         positions,

@@ -34,7 +34,9 @@ pub use edits::{DayChanges, Edit, Effect, Replace, RuleChanges};
 pub use occurrences::{Edge, Occurrence};
 pub use origins::{Assignment, Choice, Mapping, Origin, Source, TitleChoice};
 pub use refusal::Refusal;
-pub use rule::{Action, MAX_LABEL_BYTES, MAX_SOUND_NAME_BYTES, Rule, RuleId, check_sound_name};
+pub use rule::{
+    Action, MAX_LABEL_BYTES, MAX_SOUND_NAME_BYTES, MusicKind, Rule, RuleId, check_sound_name,
+};
 pub use table::{
     Alarm, BUILT_IN_SOUNDS, MAX_RULES, MAX_SOUNDS, MAX_SOUNDS_BYTES, MAX_SPECIAL_DAYS, MAX_TITLES,
     Sound, SoundId, Timetable,

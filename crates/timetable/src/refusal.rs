@@ -19,6 +19,17 @@ pub(crate) fn quoted(text: &str) -> String {
     format!("\"{}{rest}\"", start.replace(char::is_control, " "))
 }
 
+/// A sentence that lists the first few of `names` after `heading`; `None` if there are none.
+pub(crate) fn listing(heading: &str, mut names: impl Iterator<Item = String>) -> Option<String> {
+    const MAX_LISTED: usize = 8;
+    let listed = Vec::from_iter(names.by_ref().take(MAX_LISTED)).join(", ");
+    match names.count() {
+        _ if listed.is_empty() => None,
+        0 => Some(format!("{heading}: {listed}.")),
+        more => Some(format!("{heading}: {listed} and {more} more.")),
+    }
+}
+
 impl Refusal {
     pub(crate) fn rule_too_long() -> Refusal {
         Refusal::Invalid(

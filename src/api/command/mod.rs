@@ -20,6 +20,7 @@ use super::http::body::MAX_COMMAND_BYTES;
 use super::http::client::RouteClient;
 use super::http::response::HttpResult;
 use super::request::{Call, Request};
+use lanradio_core::site::Guard;
 pub(crate) use route::{Received, Route, router};
 
 /// The body of a command, and its handler.
@@ -91,6 +92,8 @@ pub(crate) struct Context<R> {
     pub(crate) client: RouteClient,
     /// Identifies the command across retries.
     pub(crate) number: u64,
+    /// The conditions of an edit of the site.
+    pub(crate) guard: Guard,
     /// The station that the path names, as it is written there.
     pub(crate) station: Option<String>,
     extensions: Extensions,

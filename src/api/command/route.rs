@@ -19,10 +19,12 @@ use super::{Command, Context, Group, Ignored};
 use crate::api::description::Description;
 use crate::api::endpoint::at_any_station;
 use crate::api::error::RequestError;
-use crate::api::http::arguments::{check_query, refusal};
+use crate::api::guard::GuardFields;
+use crate::api::http::arguments::{check_query, fields_of, refusal};
 use crate::api::http::body::{command_number, json_body};
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, json};
+use lanradio_core::site::Guard;
 
 type Handler = Arc<dyn Fn(Received) -> BoxFuture<'static, HttpResult> + Send + Sync>;
 
@@ -34,6 +36,8 @@ pub(crate) struct Route {
     fields: Vec<&'static str>,
     ignored: &'static [Ignored],
     refused: &'static [&'static str],
+    /// It also takes the [`GuardFields`].
+    is_guarded: bool,
     handler: Handler,
     /// Adds the command to the OpenAPI description, under a path.
     #[cfg(test)]
@@ -45,6 +49,8 @@ pub(crate) struct Received {
     pub(crate) client: RouteClient,
     /// Identifies the command across retries.
     pub(crate) number: u64,
+    /// The conditions of an edit of the site.
+    pub(crate) guard: Guard,
     /// The station that the path names, as it is written there.
     pub(crate) station: Option<String>,
     /// A JSON object.
@@ -82,6 +88,7 @@ impl Route {
         Route {
             ignored: C::IGNORED,
             refused: C::REFUSED,
+            is_guarded: <C::Request as crate::api::request::Request>::IS_GUARDED,
             #[cfg(test)]
             describe: Some(Description::command::<C>),
             ..Route::new(C::PATH.into(), C::GROUP, C::fields(), handler)
@@ -101,6 +108,7 @@ impl Route {
             fields,
             ignored: &[],
             refused: &[],
+            is_guarded: false,
             handler: Arc::new(move |received| Box::pin(handler(received))),
             #[cfg(test)]
             describe: None,
@@ -112,6 +120,14 @@ impl Route {
         Route {
             path: at_any_station(&self.path),
             ..self.clone()
+        }
+    }
+
+    /// The same command, with the [`GuardFields`].
+    pub(crate) fn guarded(self) -> Route {
+        Route {
+            is_guarded: true,
+            ..self
         }
     }
 
@@ -156,6 +172,7 @@ impl Route {
         }
         let received = Received {
             client,
+            guard: parse::<GuardFields>(&body)?.into(),
             number: command_number(id.as_deref())?,
             station: station.map(|Path(name)| name),
             body,
@@ -175,7 +192,8 @@ impl Route {
                     Ignored::Any(fields) => fields.contains(&name) && !self.refused.contains(&name),
                     Ignored::If(field, harmless) => field == name && *value == harmless,
                 });
-        self.fields.contains(&name) || is_unset || is_ignored
+        let is_guard = self.is_guarded && fields_of::<GuardFields>().contains(&name);
+        self.fields.contains(&name) || is_guard || is_unset || is_ignored
     }
 }
 
@@ -189,6 +207,7 @@ impl Received {
         Context {
             client: self.client,
             number: self.number,
+            guard: self.guard,
             station: self.station,
             extensions: self.extensions,
             request: PhantomData,

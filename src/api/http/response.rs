@@ -12,6 +12,7 @@ use tokio::task::yield_now;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
+use lanradio_core::site::Refusal;
 
 pub(crate) const BLOCKS: &str = "application/octet-stream";
 pub(crate) const JSON: &str = "application/json";
@@ -31,24 +32,43 @@ pub(crate) struct ErrorBody<'a> {
     error: &'a str,
     /// The kind of error, for programs. Each code always has the same status; docs/reference/api.md lists them.
     code: ErrorCode,
+    /// For `needs_confirmation`: a sentence for each thing that the request would change without naming it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    side_effects: Option<&'a [String]>,
 }
 
 impl IntoResponse for RequestError {
     fn into_response(self) -> Response {
-        refused(self.code(), &self.to_string())
+        let side_effects = match &self {
+            RequestError::Site(Refusal::SideEffects(sentences)) => Some(&sentences[..]),
+            _ => None,
+        };
+        let body = ErrorBody {
+            error: &self.to_string(),
+            code: self.code(),
+            side_effects,
+        };
+        (status_of(body.code), json(&body)).into_response()
     }
 }
 
 /// An error response.
 pub(crate) fn refused(code: ErrorCode, why: &str) -> Response {
-    let status =
-        StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    (status, content(JSON, error_json(code, why))).into_response()
+    (status_of(code), content(JSON, error_json(code, why))).into_response()
+}
+
+fn status_of(code: ErrorCode) -> StatusCode {
+    StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
 
 /// The body of an error response.
 pub(crate) fn error_json(code: ErrorCode, why: &str) -> String {
-    serde_json::to_string(&ErrorBody { error: why, code }).unwrap_or_default()
+    serde_json::to_string(&ErrorBody {
+        error: why,
+        code,
+        side_effects: None,
+    })
+    .unwrap_or_default()
 }
 
 pub(crate) fn content(kind: &'static str, body: impl Into<Body>) -> Response {

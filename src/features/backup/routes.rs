@@ -145,7 +145,7 @@ async fn import(
     }
     let number = command_number(None)?;
     let edit = Edit::Import(backup.values);
-    let done = client.call(EditSite { number, edit }).await?;
+    let done = client.call(EditSite::new(number, edit)).await?;
     if !backup.sounds.is_empty() {
         let unstored = client.call(RestoreSounds(backup.sounds)).await?;
         missing.extend(list(unstored.iter().map(String::as_str)).map(|names| {

@@ -67,6 +67,8 @@ pub struct Enqueue {
     pub choice: Choice,
     /// The song of that choice to begin with.
     pub start_at: Option<SongId>,
+    /// How many earlier copies of that song the choice has.
+    pub start_copy: usize,
     /// Where to add it.
     pub when: When,
     /// If it replaces the queue, the waiting wishes stay.
@@ -121,6 +123,8 @@ pub(crate) struct EnqueueBody {
     /// be combined with `shuffle`.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::ShortId>"))]
     pub(crate) start_at: Option<SongId>,
+    /// If a playlist has the song `start_at` several times: which copy is meant, counted from 0.
+    pub(crate) start_copy: Option<usize>,
     /// Where the songs go; by default, at the end.
     pub(crate) when: Option<When>,
     /// Instead of `when`: the song in the queue to put them in front of.
@@ -255,6 +259,7 @@ impl Enqueue {
             number,
             choice,
             start_at: None,
+            start_copy: 0,
             when: When::End,
             keep_wishes: false,
             shuffle: false,
@@ -282,9 +287,9 @@ impl Enqueue {
         let mut songs = self.choice.songs(catalog, saved)?;
         if let Some(start) = self.start_at {
             let main = |id| catalog.song(id).map_or(id, |song| song.main().id());
-            let at = songs
-                .iter()
-                .position(|song| *song == start)
+            let at = (0..songs.len())
+                .filter(|at| songs[*at] == start)
+                .nth(self.start_copy)
                 .or_else(|| songs.iter().position(|song| main(*song) == main(start)))
                 .ok_or(RequestError::NotInChoice)?;
             songs.rotate_left(at);
@@ -299,6 +304,7 @@ impl Enqueue {
     pub(crate) fn to_json(&self) -> Value {
         let mut body = EnqueueBody {
             start_at: self.start_at,
+            start_copy: Some(self.start_copy).filter(|copy| *copy > 0),
             keep_wishes: self.keep_wishes,
             shuffle: self.shuffle,
             repeat: self.repeat,

@@ -151,6 +151,7 @@ pub(crate) fn save_radio(
     address: &str,
 ) -> Result<(), AppError> {
     let command = SaveRadio {
+        instead_of: None,
         name: name.into(),
         address: protected(client, address)?,
     };

@@ -52,6 +52,9 @@ pub(crate) struct PlaylistPage<S = PlaylistSong> {
     pub(crate) offset: usize,
     /// The songs, in order.
     pub(crate) songs: Vec<S>,
+    /// Unless it is a file: the `entry` of each of those songs, by which an edit names it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) entries: Vec<u64>,
     /// The length of the whole list.
     pub(crate) total: usize,
     /// Only for a file.

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use super::request::{ForwardCall, ForwardCommand, SiteCall};
 use crate::api::access::{Caller, Role};
 use crate::api::calls::AnyCall;
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::Call;
 use crate::features::library::request::{
@@ -30,6 +31,24 @@ pub(crate) fn refuse_addresses(call: &mut AnyCall) -> Result<(), RequestError> {
     } else {
         Ok(())
     }
+}
+
+/// Refuses guest networks after which no phone could take them back: those that contain one of the `needed` addresses, which are this
+/// computer's and the client's. With a passphrase, the password always works.
+pub(crate) fn refuse_lockout(call: &mut AnyCall, needed: [IpAddr; 2]) -> Result<(), RequestError> {
+    if let Some(SiteCall::EditSite(call)) = call.as_mut_of()
+        && let Edit::GuestNetworks(networks) = &call.request.edit
+        && let Some(own) = networks
+            .iter()
+            .find(|network| needed.iter().any(|address| network.contains(*address)))
+    {
+        let why = format!(
+            "{own} is the staff's own network, and without a passphrase no phone on it could change anything again; \
+            enter only the guests' network, or set a passphrase first"
+        );
+        return Err(RequestError::new(ErrorCode::Conflict, why));
+    }
+    Ok(())
 }
 
 /// Turns a choice of music into a wish, and limits a withdrawal to own wishes, if the client at `from` is a guest.
@@ -125,7 +144,7 @@ fn names_address(call: &mut AnyCall) -> bool {
     } else if let Some(SiteCall::EditSite(call)) = call.as_mut_of() {
         matches!(
             call.request.edit,
-            Edit::Saved(SavedEdit::SaveRadio(..)) | Edit::Import(_)
+            Edit::Saved(SavedEdit::SaveRadio(..) | SavedEdit::ChangeRadio(..)) | Edit::Import(_)
         )
     } else {
         false

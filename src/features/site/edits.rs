@@ -4,9 +4,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::request::EditSite;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
-use lanradio_core::site::{Confirmation, Edit, Site};
+use lanradio_core::site::{Confirmation, Site};
 use lanradio_wire::time::Instant;
 
 /// The ticket of an edit that no client waits for.
@@ -51,22 +52,21 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
     pub(crate) fn apply(
         &mut self,
         site: &mut Site,
-        number: u64,
-        edit: Edit,
+        request: EditSite,
         effect: E,
         reply: Reply<R>,
         now: Instant,
     ) {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        if let Err(refusal) = site.handle_edit(ticket, edit, now) {
+        if let Err(refusal) = site.handle_guarded_edit(ticket, request.edit, request.guard, now) {
             return reply.refuse(refusal.into());
         }
         if self.recent.len() >= MAX_REMEMBERED {
             self.recent.pop_front();
         }
         self.recent.push_back(Remembered {
-            number,
+            number: request.number,
             ticket,
             effect: effect.clone(),
             confirmation: None,

@@ -10,7 +10,7 @@ use crate::api::role::GetRole;
 use crate::features::library::request::EnqueueAt;
 pub use crate::features::library::request::GetSaved;
 use crate::output::device::listing::Device;
-use lanradio_core::site::{ChangeId, Edit, Move};
+use lanradio_core::site::{ChangeId, Edit, Guard, Move};
 use lanradio_wire::site::{Key, Value};
 
 calls! {
@@ -58,12 +58,27 @@ pub struct EditSite {
     pub number: u64,
     /// The edit to make.
     pub edit: Edit,
+    /// The client's conditions.
+    pub guard: Guard,
 }
 
 impl Request for EditSite {
     type Response = Done;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+    const IS_GUARDED: bool = true;
+}
+
+impl EditSite {
+    /// An edit without conditions.
+    pub fn new(number: u64, edit: Edit) -> EditSite {
+        let guard = Guard::default();
+        EditSite {
+            number,
+            edit,
+            guard,
+        }
+    }
 }
 
 /// Takes a change back, and responds once that is confirmed.

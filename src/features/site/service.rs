@@ -9,7 +9,7 @@ use super::edits::{Edits, NO_TICKET};
 use super::introduction::Introduction;
 use super::keeping::{Keeper, backup_name};
 use super::report::Report;
-use super::request::{Joined, SiteCall, Undone};
+use super::request::{EditSite, Joined, SiteCall, Undone};
 use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
@@ -111,21 +111,17 @@ impl SiteService {
                 ))
             }),
             SiteCall::EditSite(Call { request, reply }) => {
-                self.handle_edit(request.number, request.edit, reply, site, now);
+                self.handle_edit(request, reply, site, now);
             }
             SiteCall::UndoChange(Call { request, reply }) => {
                 if let Some(result) = self.edits.repeated(request.number) {
                     return reply.send(result.map(undone));
                 }
                 match Change::find(site.document(), request.change) {
-                    Ok((id, change)) => self.edits.apply(
-                        site,
-                        request.number,
-                        Edit::Undo(id),
-                        change.what,
-                        reply,
-                        now,
-                    ),
+                    Ok((id, change)) => {
+                        let undo = EditSite::new(request.number, Edit::Undo(id));
+                        self.edits.apply(site, undo, change.what, reply, now);
+                    }
                     Err(refusal) => reply.refuse(refusal.into()),
                 }
             }
@@ -142,24 +138,22 @@ impl SiteService {
     /// Applies an edit once, and responds when the site has confirmed it.
     pub(crate) fn handle_edit(
         &mut self,
-        number: u64,
-        mut edit: Edit,
+        mut request: EditSite,
         reply: Reply<Done>,
         site: &mut Site,
         now: Instant,
     ) {
         let reply = reply.map(|response: Undone| response.done);
-        if let Some(result) = self.edits.repeated(number) {
+        if let Some(result) = self.edits.repeated(request.number) {
             return reply.send(result.map(undone));
         }
-        if let Edit::Import(values) = &mut edit {
+        if let Edit::Import(values) = &mut request.edit {
             if let Err(refusal) = Timetable::check_backup(site.document(), values) {
                 return reply.refuse(refusal.into());
             }
             Timetable::bind_backup(site.document(), values);
         }
-        self.edits
-            .apply(site, number, edit, String::new(), reply, now);
+        self.edits.apply(site, request, String::new(), reply, now);
     }
 
     /// Answers the edit that has waited under `ticket`, if it is one of this service.

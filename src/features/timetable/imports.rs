@@ -4,6 +4,7 @@ use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
 use super::report::{Done, Rule, SpecialDay};
+use lanradio_timetable::Timetable;
 use lanradio_timetable::calendar_import::Plan;
 
 /// The query for a spreadsheet. Its rules get `days`, `announce` and `room` where they have none of their own.
@@ -33,6 +34,11 @@ pub(crate) struct SheetQuery {
     /// Whether to answer with a preview, and change nothing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) dry_run: bool,
+    /// The site's `revision` before the preview. If the import would overwrite a later change, the answer is `stale_revision`.
+    pub(crate) revision: Option<u64>,
+    /// Whether to answer `needs_confirmation` instead of having the `side_effects` that the preview lists.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ask_first: bool,
     /// For a preview: a sound that the client will store before the import. This parameter may be repeated.
     pub(crate) new_sound: Vec<String>,
 }
@@ -58,6 +64,11 @@ pub(crate) struct CalendarQuery {
     /// Whether to answer with a preview, and change nothing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) dry_run: bool,
+    /// The site's `revision` before the preview. If the import would overwrite a later change, the answer is `stale_revision`.
+    pub(crate) revision: Option<u64>,
+    /// Whether to answer `needs_confirmation` instead of having the `side_effects` that the preview lists.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ask_first: bool,
 }
 
 /// The response to the import of a spreadsheet, or to its preview.
@@ -67,6 +78,8 @@ pub(crate) struct CalendarQuery {
 pub(crate) struct SheetImport {
     #[serde(flatten)]
     pub(crate) edit: Done,
+    /// Sentences about what the timetable has already, and the import removes, hides or switches.
+    pub(crate) side_effects: Vec<String>,
     /// The new rules, without their ids.
     pub(crate) added_rules: Vec<Rule>,
     /// The rules that the import removes.
@@ -82,6 +95,8 @@ pub(crate) struct SheetImport {
 pub(crate) struct CalendarImport {
     #[serde(flatten)]
     pub(crate) edit: Done,
+    /// Sentences about what the timetable has already, and the import removes, hides or switches.
+    pub(crate) side_effects: Vec<String>,
     /// The name under which the site knows the calendar.
     pub(crate) calendar: String,
     /// Whether it replaces an earlier import.
@@ -128,8 +143,8 @@ pub(crate) struct SilencedDays {
 }
 
 impl CalendarImport {
-    /// The response for `plan`, whose edit has had the result `edit`.
-    pub(crate) fn new(plan: Plan, edit: Done) -> CalendarImport {
+    /// The response for `plan`, whose edit of `table` has had the result `edit`.
+    pub(crate) fn new(plan: Plan, table: &Timetable, edit: Done) -> CalendarImport {
         let titles = plan.titles.into_iter().map(|one| CalendarTitle {
             title: one.title,
             r#type: one.choice.to_string(),
@@ -147,6 +162,7 @@ impl CalendarImport {
                 removed: plan.removed.len(),
                 ..edit
             },
+            side_effects: Vec::from_iter(plan.changes.side_effect(table, None)),
             calendar: plan.name,
             known: plan.is_known,
             r#type: plan.default.to_string(),

@@ -13,6 +13,7 @@ use crate::api::calls::calls;
 use crate::api::request::Request;
 use crate::features::library::request::Added;
 use crate::sources::upload::spool::Spool;
+use lanradio_core::site::Guard;
 use lanradio_timetable::bells::Entry;
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Edit, Rule, RuleId, SoundId, Timetable};
@@ -55,12 +56,15 @@ pub struct EditTimetable {
     pub number: u64,
     /// The edit to make.
     pub edit: Box<Edit>,
+    /// The client's conditions.
+    pub guard: Guard,
 }
 
 impl Request for EditTimetable {
     type Response = Confirmed;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+    const IS_GUARDED: bool = true;
 }
 
 /// Checks the music of rules as adding them would. The response is the warnings.

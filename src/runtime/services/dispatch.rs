@@ -99,6 +99,10 @@ impl<P: Platform> Services<P> {
         if has_passphrase && !caller.has_key {
             access::refuse_addresses(call)?;
         }
+        if !has_passphrase {
+            let own = self.transport.system.local_addr().ip();
+            access::refuse_lockout(call, [own, caller.device()])?;
+        }
         access::restrict_guest(
             call,
             caller.device(),
@@ -154,13 +158,21 @@ impl<P: Platform> Services<P> {
         let node = self.participant.member.engine.node();
         match (room::volume_edit(&call, node, &self.site), call) {
             (Some(edit), StationCall::ChangeVolume(Call { request, reply })) => {
-                self.site_service
-                    .handle_edit(request.number, edit, reply, &mut self.site, now);
+                self.site_service.handle_edit(
+                    crate::features::site::request::EditSite::new(request.number, edit),
+                    reply,
+                    &mut self.site,
+                    now,
+                );
             }
             (Some(edit), StationCall::PlanVolumes(Call { request, reply })) => {
                 let reply = reply.map(VolumePlan::Done);
-                self.site_service
-                    .handle_edit(request.number, edit, reply, &mut self.site, now);
+                self.site_service.handle_edit(
+                    crate::features::site::request::EditSite::new(request.number, edit),
+                    reply,
+                    &mut self.site,
+                    now,
+                );
             }
             (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_))) => {
                 self.handle_upload_call(call, caller);

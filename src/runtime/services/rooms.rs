@@ -4,7 +4,7 @@ use super::Services;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::features::site::ended_stations::MainStation;
-use crate::features::site::request::{Devices, MoveTemporarily, RoomCall};
+use crate::features::site::request::{Devices, EditSite, MoveTemporarily, RoomCall};
 use crate::network::transport::Platform;
 use crate::reporting::notice::DeviceNews;
 use lanradio_core::site::room_settings::DEVICE;
@@ -69,8 +69,12 @@ impl<P: Platform> Services<P> {
         match self.timetable.way_back(&wanted.room, &self.site, now) {
             Ok(way_back) => {
                 let edit = Edit::Move(Move { way_back, ..wanted });
-                self.site_service
-                    .handle_edit(number, edit, reply, &mut self.site, now);
+                self.site_service.handle_edit(
+                    EditSite::new(number, edit),
+                    reply,
+                    &mut self.site,
+                    now,
+                );
             }
             Err(error) => reply.refuse(error),
         }

@@ -206,6 +206,11 @@ impl<P: Platform> Services<P> {
                 self.site_service.handle_refusal(ticket, &error);
                 self.timetable.handle_refusal(ticket, &error);
             }
+            site::Output::Overruled(ticket) => {
+                let error = site::Refusal::Stale("changed the same thing".into()).into();
+                self.site_service.handle_refusal(ticket, &error);
+                self.timetable.handle_refusal(ticket, &error);
+            }
             site::Output::GivenUp(document, identity) => {
                 let catalog = self.library.handle().catalog();
                 let sounds = self.timetable.recordings();

@@ -85,7 +85,16 @@ fn hall() -> (World, Id, Relay) {
 fn edit_timetable(world: &mut World, id: Id, edit: Edit) {
     let number = world.random.bits();
     let edit = Box::new(edit);
-    world.ask(id, EditTimetable { number, edit }).unwrap();
+    world
+        .ask(
+            id,
+            EditTimetable {
+                number,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
 }
 
 fn add_rules(world: &mut World, id: Id, rules: Vec<Rule>) {

@@ -111,7 +111,14 @@ impl Run {
     fn edit_timetable(&mut self, node: Id, edit: timetable::Edit) -> Result<(), RequestError> {
         let (number, edit) = (self.random.bits(), Box::new(edit));
         self.world
-            .ask(node, EditTimetable { number, edit })
+            .ask(
+                node,
+                EditTimetable {
+                    number,
+                    edit,
+                    guard: Default::default(),
+                },
+            )
             .map(drop)
     }
 

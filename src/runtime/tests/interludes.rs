@@ -32,7 +32,16 @@ fn cafe_with(when: &str, action: Action, terrace: &Flags) -> (World, Id, Id) {
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
     world.run(3.0);
-    world.ask(hall, EditTimetable { number: 1, edit }).unwrap();
+    world
+        .ask(
+            hall,
+            EditTimetable {
+                number: 1,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
     world.run(4.0);
     (world, hall, terrace)
 }

@@ -217,7 +217,7 @@ impl World {
     #[track_caller]
     fn edit_site(&mut self, id: Id, edit: site::Edit) -> Result<Done, RequestError> {
         let number = self.random.bits();
-        self.ask(id, EditSite { number, edit })
+        self.ask(id, EditSite::new(number, edit))
     }
 
     #[track_caller]

@@ -43,7 +43,16 @@ fn add_rules(world: &mut World, id: Id, rules: Vec<Rule>) {
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
     let number = world.random.bits();
-    world.ask(id, EditTimetable { number, edit }).unwrap();
+    world
+        .ask(
+            id,
+            EditTimetable {
+                number,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
 }
 
 /// The codes of a node's list, as of its last review.

@@ -46,7 +46,15 @@ impl World {
             zone: Some(TimeZone::get("UTC").unwrap()),
         });
         let number = self.random.bits();
-        self.ask(id, EditTimetable { number, edit }).unwrap();
+        self.ask(
+            id,
+            EditTimetable {
+                number,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
     }
 }
 

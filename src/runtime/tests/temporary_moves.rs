@@ -26,7 +26,16 @@ fn cafe(card: &Card) -> (World, Id, Id) {
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
     world.run(3.0);
-    world.ask(hall, EditTimetable { number: 1, edit }).unwrap();
+    world
+        .ask(
+            hall,
+            EditTimetable {
+                number: 1,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
     world.run(7.0);
     (world, hall, terrace)
 }

@@ -231,7 +231,7 @@ impl Link {
             }
             Action::Saved(edit) => {
                 let edit = Edit::Saved(edit);
-                self.call(EditSite { number, edit }).await?;
+                self.call(EditSite::new(number, edit)).await?;
             }
         }
         Ok(())

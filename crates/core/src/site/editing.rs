@@ -3,7 +3,7 @@
 use super::history::Change;
 use super::pending::{Confirmation, Copies, Made, Overwritten};
 use super::schema::{PROCESS, SPEAKERS};
-use super::{Edit, Output, Refusal, Site, edits};
+use super::{Edit, Guard, Output, Refusal, Site, edits};
 use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
@@ -13,6 +13,20 @@ impl Site {
     /// # Errors
     /// If the edit is refused; nothing has changed then.
     pub fn handle_edit(&mut self, ticket: u64, edit: Edit, now: Instant) -> Result<(), Refusal> {
+        self.handle_guarded_edit(ticket, edit, Guard::default(), now)
+    }
+
+    /// Like [`Site::handle_edit`], under a client's conditions. With a revision, the outcome can also be [`Output::Overruled`].
+    ///
+    /// # Errors
+    /// If the edit is refused; nothing has changed then.
+    pub fn handle_guarded_edit(
+        &mut self,
+        ticket: u64,
+        edit: Edit,
+        guard: Guard,
+        now: Instant,
+    ) -> Result<(), Refusal> {
         self.now = self.now.max(now);
         if self.pending.is_full() {
             return Err(Refusal::Busy);
@@ -24,6 +38,8 @@ impl Site {
         };
         let mut effect = edits::effect(edit, &self.document, &self.view(), &cx)?;
         let fields = self.stamp(effect.changes)?;
+        guard.check_revision(&fields, &self.document)?;
+        guard.check_side_effects(effect.side_effects)?;
         let is_saved = effect.what.is_some();
         let change = effect
             .what
@@ -52,6 +68,7 @@ impl Site {
             targets: effect.targets,
             overwritten,
             needs_disk,
+            yields: is_saved && guard.revision.is_some(),
             confirmation,
         };
         self.pending.push(made, self.now);
@@ -67,6 +84,15 @@ impl Site {
     pub(super) fn advance_edits(&mut self) {
         if self.pending.is_empty() {
             return;
+        }
+        for mut edit in self.pending.poll_overruled(&self.document, self.process) {
+            // The winner may have written the same value to some of the fields.
+            edit.overwritten.retain(|written| {
+                let field = self.document.field(&written.key);
+                field.is_some_and(|field| field.stamp.author == self.process)
+            });
+            self.take_back(edit.overwritten, true);
+            self.outputs.push_back(Output::Overruled(edit.ticket));
         }
         let time_us = self.time_us();
         let repeated = self

@@ -16,6 +16,10 @@ use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT}
 use super::{long_text, stamps};
 use lanradio_wire::site::{Field, Key, Stamp, Value};
 
+/// A revision is the hash of this many of the latest changes' ids. One would not do, because a change from another node can arrive after
+/// those with greater ids.
+const REVISION_IDS: usize = 8;
+
 /// One edit of saved things.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Change {
@@ -43,7 +47,7 @@ impl Change {
     /// If there is none.
     pub fn find(document: &Document, id: Option<ChangeId>) -> Result<(ChangeId, Change), Refusal> {
         if let Some(id) = id {
-            let change = Change::read(document, id).ok_or(Refusal::NoSuchChange(id))?;
+            let change = Change::read(document, id).ok_or(Refusal::NoSuchChange)?;
             return Ok((id, change));
         }
         let mut undone = BTreeSet::new();
@@ -56,6 +60,30 @@ impl Change {
             }
         }
         Err(Refusal::NothingToUndo)
+    }
+
+    /// A number that stands for the changes so far. It is the same on all nodes that have them.
+    pub fn revision(document: &Document) -> u64 {
+        revision_of(&Vec::from_iter(ids(document).rev()))
+    }
+
+    /// The changes after a revision, the latest first; `None` if the history cannot tell.
+    pub(super) fn since(
+        document: &Document,
+        revision: u64,
+    ) -> Option<impl Iterator<Item = Change>> {
+        let ids = Vec::from_iter(ids(document).rev());
+        // The revision of an empty history holds only while the first change is still remembered.
+        let has_first = ids.last().is_none_or(|oldest| oldest.0 >> 32 == 1);
+        let mut counts = 0..ids.len() + usize::from(has_first);
+        let unseen = counts.find(|unseen| revision_of(&ids[*unseen..]) == revision)?;
+        let changes = latest_first(document).take(unseen);
+        Some(changes.map(|(_, change)| change))
+    }
+
+    /// The fields to which it has given another value.
+    pub(super) fn keys(&self) -> impl Iterator<Item = &Key> {
+        self.fields.iter().map(|field| &field.key)
     }
 
     /// The values that the remembered changes have replaced in a table, the latest first.
@@ -138,6 +166,11 @@ impl Written {
 fn ids(document: &Document) -> impl DoubleEndedIterator<Item = ChangeId> {
     let rows = BTreeSet::from_iter(document.keys(HISTORY).map(|key| &key.row));
     rows.into_iter().filter_map(|row| row.parse().ok())
+}
+
+/// The revision after these changes, of which the latest is first. JavaScript can hold its 48 bits as a number.
+fn revision_of(ids: &[ChangeId]) -> u64 {
+    hash(&ids.chunks(REVISION_IDS).next()) >> 16
 }
 
 fn latest_first(document: &Document) -> impl Iterator<Item = (ChangeId, Change)> {

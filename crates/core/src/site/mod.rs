@@ -10,7 +10,7 @@
 //! * `origins`: the site's addresses; `arrival`: a new computer that replaces a dead one
 //! * [`room_settings`]: the table of each speaker's settings
 //! * `saved`, `long_text`, [`logins`]: playlists and radios; `renamed_songs`: playlists that follow their files
-//! * `history`: the changes that can be undone; `renames`: how rules follow a room or a playlist
+//! * `history`: the changes that can be undone; `guard`: edits that must not overwrite one unseen; `renames`: how rules follow a room or a playlist
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge; `faults`: what is wrong at each node
 //! * `roll_call`: when a short command has heard of all rooms
 //! * `speaker`: this node's own settings; `editing`, `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
@@ -27,6 +27,7 @@ mod exchange;
 mod faults;
 pub mod framing;
 mod gossip;
+mod guard;
 mod guests;
 mod history;
 mod interface;
@@ -68,6 +69,7 @@ pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, RENAMES, TIMETABLE_TA
 pub use edits::{Edit, Move, backup};
 use exchange::Exchange;
 pub use faults::{FaultLog, Reported, Symptom};
+pub use guard::Guard;
 pub use guests::{GuestMode, Guests};
 pub use history::Change;
 pub use interface::{Activity, Config, Destination, Output, Residence};

@@ -55,6 +55,8 @@ pub(super) struct Made {
     pub(super) overwritten: Vec<Overwritten>,
     /// It is refused unless a disk takes it.
     pub(super) needs_disk: bool,
+    /// It is refused if it loses to a simultaneous edit, because its client has asked to overwrite nothing unseen.
+    pub(super) yields: bool,
     pub(super) confirmation: Confirmation,
 }
 
@@ -125,6 +127,22 @@ impl Pending {
             repeats: 0,
             progress: Progress::default(),
         });
+    }
+
+    /// Removes and returns the edits of `process` that yield, and have lost to a node that was not known to have them.
+    pub(super) fn poll_overruled(&mut self, document: &Document, process: NodeId) -> Vec<Made> {
+        let overruled = self.edits.extract_if(.., |Waiting { edit, progress, .. }| {
+            let has_lost = |(key, own): &(Key, Field)| {
+                document.field(key).is_some_and(|rival| {
+                    let author = rival.stamp.author;
+                    rival.value != own.value
+                        && author != process
+                        && !progress.holders.contains(&author)
+                })
+            };
+            edit.yields && edit.fields.iter().any(has_lost)
+        });
+        overruled.map(|waiting| waiting.edit).collect()
     }
 
     /// Restamps the edits of `process` that have lost to another node's earlier edit, and returns their fields.

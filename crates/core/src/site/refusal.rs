@@ -1,6 +1,5 @@
 //! The reasons why an edit of the site is refused.
 
-use super::change_id::ChangeId;
 use lanradio_wire::site::Key;
 
 /// The most rooms or ids that an error lists.
@@ -43,6 +42,10 @@ pub enum Refusal {
         "the playlist {name} has no song at that position: it has {songs} (see lanradio playlist show)"
     )]
     NoSuchPosition { name: String, songs: usize },
+    #[error("that song is no longer in the playlist {0}; check the list, and try again")]
+    NoSuchEntry(String),
+    #[error("there is already a radio named {0}; choose another name, or delete that one first")]
+    RadioExists(String),
     #[error("there is already a playlist named {0}; choose another name, or delete that one first")]
     PlaylistExists(String),
     #[error("a playlist can hold at most {0} songs; choose fewer, or use a second playlist")]
@@ -61,14 +64,16 @@ pub enum Refusal {
     LoginWithoutPassphrase,
     #[error("the site remembers no change that can be undone")]
     NothingToUndo,
-    #[error(
-        "the site does not remember the change {0}; without an id, the latest change is undone"
-    )]
-    NoSuchChange(ChangeId),
+    #[error("the site does not remember that change, so it cannot be undone")]
+    NoSuchChange,
     #[error(
         "cannot undo the change that {0}, because somebody has changed the same thing since; edit it instead"
     )]
     ChangedSince(String),
+    #[error("somebody else has just {0}; check that, and try again")]
+    Stale(String),
+    #[error("this needs confirmation: {}", .0.join(" "))]
+    SideEffects(Vec<String>),
     #[error("no computer of another site is running on this network, so there is nothing to join")]
     NoOtherSite,
     #[error("{0}")]

@@ -15,6 +15,7 @@ mod conflicts;
 mod costs;
 mod disk;
 mod edits;
+mod guards;
 mod limits;
 mod meetings;
 mod mishaps;

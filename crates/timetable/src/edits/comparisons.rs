@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::days::{DayType, Days};
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, listing};
 use crate::rule::{Action, Rule};
 use crate::states::MAX_STATIONS;
 use crate::table::{MAX_RULES, Timetable};
@@ -82,6 +82,27 @@ impl<'a> RuleChanges<'a> {
         }
         check_stations(untouched, rules)?;
         Ok(changes)
+    }
+
+    /// Sentences that list the existing rules which are enabled, disabled or removed.
+    pub fn side_effects(&self) -> Vec<String> {
+        let name = |rule: &Rule| match &*rule.label {
+            "" => rule.when.to_string(),
+            label => format!("“{label}” ({})", rule.when),
+        };
+        let switched = |to: bool| {
+            let pairs = self.existing.iter();
+            let pairs =
+                pairs.filter(move |(old, new)| old.is_enabled != to && new.is_enabled == to);
+            pairs.map(|(old, _)| name(old))
+        };
+        let removed = self.removed.iter().map(|rule| name(rule));
+        let sentences = [
+            listing("These disabled rules are enabled again", switched(true)),
+            listing("These rules are disabled", switched(false)),
+            listing("These rules are not in the file, and are removed", removed),
+        ];
+        sentences.into_iter().flatten().collect()
     }
 }
 

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::civil::Date;
 
 use super::json;
-use crate::calendar::SpecialDay;
+use crate::calendar::{SpecialDay, deciding};
 use crate::days::Days;
 use crate::origins::{Assignment, Mapping, Origin, TitleChoice, title_key};
 use crate::precedence::combine;
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, listing};
 use crate::rule::check_label;
 use crate::table::{DAYS, DayRows, MAX_SPECIAL_DAYS, MAX_TITLES, TITLES, Timetable, title_rows};
 use lanradio_core::site::{Changes, Document};
@@ -38,11 +38,15 @@ impl DayChanges {
         }
     }
 
-    /// The changes, and the warnings, for a person who assigns these days.
+    /// The changes, and the warnings, for a person who assigns these days, perhaps in place of the `former` ones.
     pub(super) fn assigning(
         table: &Timetable,
         days: Vec<SpecialDay>,
+        former: Option<Days>,
     ) -> Result<(DayChanges, Vec<String>), Refusal> {
+        if let Some(former) = former {
+            DayChanges::unassigning(table, former)?;
+        }
         let mut wanted = BTreeMap::new();
         for day in days {
             check_label(&day.label)?;
@@ -52,7 +56,7 @@ impl DayChanges {
         }
         let old = table.assignments.iter().cloned();
         let (replaced, others): (Vec<_>, Vec<_>) =
-            old.partition(|old| wanted.contains_key(&old.day.days));
+            old.partition(|old| wanted.contains_key(&old.day.days) || Some(old.day.days) == former);
         let combined = combine(others.clone(), wanted.into_values().collect());
         // Even unchanged days are written, so that they beat the edits of a node that is offline.
         let mut changes = DayChanges::between(&others, &combined.assignments, Vec::new());
@@ -80,6 +84,30 @@ impl DayChanges {
         let known = BTreeSet::from_iter(table.calendar.special.iter().map(|day| day.days));
         let added = BTreeSet::from_iter(self.added.iter().map(|one| one.day.days));
         added.difference(&known).count()
+    }
+
+    /// The sentence that lists the special days, apart from the `named` ones, that are removed or lose dates to a new one.
+    pub fn side_effect(&self, table: &Timetable, named: Option<Days>) -> Option<String> {
+        let old = table.assignments.iter();
+        let new = old.clone().filter(|one| !self.removed.contains(one));
+        let new = BTreeSet::from_iter(new.chain(&self.added).map(|one| &one.day));
+        let dates = BTreeSet::from_iter(self.added.iter().flat_map(|one| one.day.days.dates()));
+        let before = deciding(old.map(|one| &one.day), dates.clone());
+        let after = deciding(new.iter().copied(), dates);
+        // Dates are meant to beat a weekday.
+        let hidden = before.into_iter().filter(|(date, day)| {
+            let winner = after.get(date).map(|winner| &winner.day_type);
+            day.days.last().is_some() && winner != Some(&day.day_type)
+        });
+        let removed = self.removed.iter().map(|one| &one.day);
+        let removed = removed.filter(|day| !new.contains(day));
+        let mut lost = BTreeSet::from_iter(removed.chain(hidden.map(|(_, day)| day)));
+        lost.retain(|day| Some(day.days) != named);
+        let names = lost.iter().map(|day| match &*day.label {
+            "" => format!("{} ({})", day.day_type, day.days),
+            label => format!("“{label}” ({}, {})", day.day_type, day.days),
+        });
+        listing("These special days give way, wholly or in part", names)
     }
 
     /// The assignments that have to go to make room: the earliest of those that `is_past`.

@@ -23,6 +23,7 @@ impl Edit {
             Edit::EnableRules(ids, false) => format!("disabled {}", by_id(ids)),
             Edit::Zone(_) => "set the time zone".into(),
             Edit::AssignDays(days) => format!("assigned the day type {}", days.first()?.day_type),
+            Edit::ChangeDay(days, _) => format!("changed the special day {days}"),
             Edit::ChangeDays(_) => "imported a calendar".into(),
             Edit::UnassignDays(days) => format!("removed the special day {days}"),
             Edit::Silence(date, true) => format!("silenced the bells on {date}"),

@@ -56,6 +56,8 @@ pub enum Edit {
     Zone(TimeZone),
     /// Assigns day types, replacing existing assignments for the same days. Imported days give way to a holiday.
     AssignDays(Vec<SpecialDay>),
+    /// Replaces the assignment for these days with others.
+    ChangeDay(Days, Vec<SpecialDay>),
     /// Carries out the [plan](crate::calendar_import::Plan) for a calendar.
     ChangeDays(DayChanges),
     /// Removes the assignment for these days.
@@ -89,6 +91,8 @@ pub struct Effect {
     pub enabled: Vec<RuleId>,
     /// Sentences about the days that an [`Edit::AssignDays`] leaves with another type, or takes from a calendar.
     pub warnings: Vec<String>,
+    /// Sentences about the rules and special days that it changes without naming them.
+    pub side_effects: Vec<String>,
 }
 
 impl Edit {
@@ -154,14 +158,11 @@ impl Edit {
             }
 
             Edit::Zone(zone) => editor.set_zone(Some(&zone))?,
-            Edit::AssignDays(days) => {
-                let (changes, warnings) = DayChanges::assigning(table, days)?;
-                editor.change_days(&changes)?;
-                editor.effect.warnings = warnings;
-            }
-            Edit::ChangeDays(changes) => editor.change_days(&changes)?,
+            Edit::AssignDays(days) => editor.assign_days(days, None)?,
+            Edit::ChangeDay(old, days) => editor.assign_days(days, Some(old))?,
+            Edit::ChangeDays(changes) => editor.change_days(&changes, None)?,
             Edit::UnassignDays(days) => {
-                editor.change_days(&DayChanges::unassigning(table, days)?)?
+                editor.change_days(&DayChanges::unassigning(table, days)?, Some(days))?
             }
             Edit::Silence(date, is_on) => editor.silence(date, is_on)?,
             Edit::PutSound(sound) => editor.put_sound(&sound)?,
@@ -200,11 +201,13 @@ impl<'a> Editor<'a> {
         replace: Replace,
         zone: Option<&TimeZone>,
     ) -> Result<(), Refusal> {
+        let changes = RuleChanges::new(self.table, rules, replace)?;
+        self.effect.side_effects = changes.side_effects();
         let RuleChanges {
             added: mut new,
             existing,
             removed,
-        } = RuleChanges::new(self.table, rules, replace)?;
+        } = changes;
         self.effect.added = new.len();
         self.effect.removed = removed.len();
         let mut ids = BTreeMap::new();
@@ -290,7 +293,15 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    fn change_days(&mut self, days: &DayChanges) -> Result<(), Refusal> {
+    fn assign_days(&mut self, days: Vec<SpecialDay>, old: Option<Days>) -> Result<(), Refusal> {
+        let (changes, warnings) = DayChanges::assigning(self.table, days, old)?;
+        self.effect.warnings = warnings;
+        self.change_days(&changes, old)
+    }
+
+    /// `named` are the days whose assignment the edit is about.
+    fn change_days(&mut self, days: &DayChanges, named: Option<Days>) -> Result<(), Refusal> {
+        self.effect.side_effects = Vec::from_iter(days.side_effect(self.table, named));
         let is_past = |date| self.is_past(date);
         let rows = days.rows(self.table, self.document, is_past, self.seed)?;
         self.changes.extend(rows);

@@ -8,5 +8,6 @@ mod edits;
 mod merges;
 mod occurrences;
 mod replacing;
+mod side_effects;
 mod site;
 mod syntax;

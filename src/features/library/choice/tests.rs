@@ -53,6 +53,7 @@ fn saved_mix() -> Saved {
     let playlist = site::Playlist {
         name: "mix".into(),
         songs: vec![2],
+        entries: vec![1],
         revision: 1,
     };
     Saved {

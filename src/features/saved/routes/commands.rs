@@ -11,8 +11,11 @@ use crate::features::library::service::SiteLibrary;
 use crate::features::saved::documents::{Edited, SongsAdded};
 use crate::features::site::request::{EditSite, GetSaved};
 use crate::features::site::routes::apply;
+use crate::features::timetable::request::GetTimetable;
 use crate::sources::radio::Reach;
-use lanradio_core::site::{Edit, SavedEdit};
+use lanradio_core::site::{Edit, Radio, SavedEdit};
+use lanradio_timetable::{Action, MusicKind};
+use lanradio_wire::directory::is_same_name;
 
 /// A body may list many songs. All stations share the playlists and radios, so a station does not narrow a command.
 const SAVED: Group = Group {
@@ -51,7 +54,7 @@ impl Command for SavePlaylist {
     type Response = Edited;
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
-        // This always makes a saved playlist, which then takes over the name of a file.
+        check_hidden_file(&cx, &self.0.name).await?;
         store(&cx, self.0, SavedEdit::SavePlaylist).await
     }
 }
@@ -76,12 +79,14 @@ impl Command for AddToPlaylist {
 
 /// Remove songs from a playlist.
 ///
-/// Give `position` or `positions`.
+/// Give `entry`, `position` or `positions`.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct RemoveFromPlaylist {
     /// The playlist's name.
     pub(crate) name: String,
+    /// A song's `entry`, which means that song whatever others have done to the playlist.
+    pub(crate) entry: Option<u64>,
     /// A song's position in the playlist, counted from 0.
     pub(crate) position: Option<usize>,
     /// The positions of several songs, which are removed in one change.
@@ -97,23 +102,35 @@ impl Command for RemoveFromPlaylist {
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
         let positions = Vec::from_iter(self.position.into_iter().chain(self.positions));
-        if positions.is_empty() {
-            return Err(invalid("give the position of a song, counted from 0"));
-        }
-        edit(&cx, SavedEdit::RemoveFromPlaylist(self.name, positions)).await
+        let removal = match (self.entry, positions.is_empty()) {
+            (Some(entry), true) => SavedEdit::RemoveEntry(self.name, entry),
+            (None, false) => SavedEdit::RemoveFromPlaylist(self.name, positions),
+            _ => {
+                return Err(invalid(
+                    "give the position of a song, counted from 0, or else its entry",
+                ));
+            }
+        };
+        edit(&cx, removal).await
     }
 }
 
 /// Move a song in a playlist.
-#[derive(Debug, Serialize, Deserialize)]
+///
+/// Give either `position` and `to`, or `entry` and perhaps `after`.
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct MoveInPlaylist {
     /// The playlist's name.
     pub(crate) name: String,
     /// A song's position in the playlist, counted from 0.
-    pub(crate) position: usize,
+    pub(crate) position: Option<usize>,
     /// Its new position.
-    pub(crate) to: usize,
+    pub(crate) to: Option<usize>,
+    /// A song's `entry`, which means that song whatever others have done to the playlist.
+    pub(crate) entry: Option<u64>,
+    /// The `entry` to put it behind. Without it, the song goes to the top.
+    pub(crate) after: Option<u64>,
 }
 
 impl Command for MoveInPlaylist {
@@ -122,9 +139,13 @@ impl Command for MoveInPlaylist {
     const IGNORED: &[Ignored] = &[CHOICE];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
-        let MoveInPlaylist { name, position, to } = self;
-        check_editable(&cx, &name).await?;
-        edit(&cx, SavedEdit::MoveInPlaylist(name, position, to)).await
+        check_editable(&cx, &self.name).await?;
+        let change = match (self.position, self.to, self.entry, self.after) {
+            (Some(from), Some(to), None, None) => SavedEdit::MoveInPlaylist(self.name, from, to),
+            (None, None, Some(entry), after) => SavedEdit::MoveEntry(self.name, entry, after),
+            _ => return Err(invalid("give either position and to, or entry")),
+        };
+        edit(&cx, change).await
     }
 }
 
@@ -145,6 +166,7 @@ impl Command for RenamePlaylist {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
+        check_hidden_file(&cx, &self.new_name).await?;
         edit(&cx, SavedEdit::RenamePlaylist(self.name, self.new_name)).await
     }
 }
@@ -163,6 +185,7 @@ impl Command for DeletePlaylist {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
+        check_rules(&cx, MusicKind::Playlist, &self.name).await?;
         edit(&cx, SavedEdit::DeletePlaylist(self.name)).await
     }
 }
@@ -175,6 +198,8 @@ pub(crate) struct SaveRadio {
     pub(crate) name: String,
     /// Its address on the internet. One with a login needs a passphrase. The address that the list shows keeps its login.
     pub(crate) address: String,
+    /// The name of an existing radio that this one replaces.
+    pub(crate) instead_of: Option<String>,
 }
 
 impl Command for SaveRadio {
@@ -186,7 +211,18 @@ impl Command for SaveRadio {
         // A private address is saved too, because some node may be allowed to play it.
         let checked = Reach::default().check(self.address.trim());
         checked.map_err(|error| invalid(error.to_string()))?;
-        edit(&cx, SavedEdit::SaveRadio(self.name, self.address)).await
+        let SaveRadio {
+            name,
+            address,
+            instead_of,
+        } = self;
+        let Some(former) = instead_of else {
+            return edit(&cx, SavedEdit::SaveRadio(name, address)).await;
+        };
+        if !is_same_name(&former, &name) {
+            check_rules(&cx, MusicKind::Radio, &former).await?;
+        }
+        edit(&cx, SavedEdit::ChangeRadio(former, Radio { name, address })).await
     }
 }
 
@@ -204,6 +240,7 @@ impl Command for DeleteRadio {
     const IGNORED: &[Ignored] = &[CHOICE, Ignored::Any(&["address", "position", "to"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
+        check_rules(&cx, MusicKind::Radio, &self.name).await?;
         edit(&cx, SavedEdit::DeleteRadio(self.name)).await
     }
 }
@@ -216,6 +253,30 @@ async fn check_editable(cx: &Context<EditSite>, name: &str) -> HttpResult<()> {
         Playlist::check_editable(name, &catalog, &saved)?;
     }
     Ok(())
+}
+
+/// Asks first if a saved playlist would take over the name of a file.
+async fn check_hidden_file(cx: &Context<EditSite>, name: &str) -> HttpResult<()> {
+    let is_file = cx.guard.asks_first && check_editable(cx, name).await.is_err();
+    let sentence = is_file.then(|| {
+        format!("The playlist file “{name}” loses its name to this playlist, and is then listed by its path.")
+    });
+    Ok(cx.guard.check_side_effects(Vec::from_iter(sentence))?)
+}
+
+/// Asks first if rules play the playlist or radio whose name is about to go.
+async fn check_rules(cx: &Context<EditSite>, kind: MusicKind, name: &str) -> HttpResult<()> {
+    if !cx.guard.asks_first {
+        return Ok(());
+    }
+    let (table, _) = cx.client.call(GetTimetable).await?;
+    let users = table.rules.iter().filter(|rule| {
+        matches!(&rule.action, Action::Play { music, .. } if is_same_name(music, name))
+            && rule.music_kind.is_none_or(|own| own == kind)
+    });
+    let sentences =
+        users.map(|rule| format!("The timetable’s rule for {} loses its music.", rule.when));
+    Ok(cx.guard.check_side_effects(sentences.collect())?)
 }
 
 /// Puts the chosen songs into their playlist, with the edit that `to_edit` makes of its name and their ids.

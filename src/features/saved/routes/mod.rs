@@ -109,7 +109,12 @@ async fn playlists(
             .map(saved_song)
             .collect(),
     };
+    let entries = match playlist {
+        AnyPlaylist::Saved(saved) => paging.select(saved.entries.iter().copied()).collect(),
+        AnyPlaylist::File(_) => Vec::new(),
+    };
     Ok(json(&PlaylistPage {
+        entries,
         name: playlist.name(&saved).into(),
         offset: paging.offset(),
         songs,

@@ -12,7 +12,7 @@ use crate::api::endpoint::UNNAMED;
 use crate::api::page_url;
 use crate::reporting::monitor::problem::Problem;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
-use lanradio_core::site::{self, Document, Kind, Site, SpeakerView, View};
+use lanradio_core::site::{self, Change, Document, Kind, Site, SpeakerView, View};
 use lanradio_core::station::directory::{Directory, Listed};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
@@ -33,6 +33,8 @@ pub struct Report {
     pub host_name: Option<String>,
     /// The ids that the site had before it was restored or joined another. Their `.local` names are still answered.
     pub former_ids: Vec<String>,
+    /// Changes with every change of a setting, a playlist, a radio or the timetable. An edit can carry it, to overwrite nothing unseen.
+    pub revision: u64,
     /// The site's name.
     pub name: Option<String>,
     /// The limit for rooms that have none of their own.
@@ -221,6 +223,7 @@ impl Report {
             ..Station::new(station, site, directory, page)
         });
         Report {
+            revision: Change::revision(site.document()),
             name: view.name.as_deref().map(sanitize),
             max_volume_percent: view.max_volume,
             key,

@@ -92,6 +92,11 @@ pub(crate) fn station_name(word: String) -> String {
 
 /// Makes a command's edit, and responds once the site has confirmed it.
 pub(crate) async fn apply(cx: &Context<EditSite>, edit: Edit) -> HttpResult<Done> {
-    let number = cx.number;
-    cx.send(EditSite { number, edit }).await
+    let (number, guard) = (cx.number, cx.guard);
+    cx.send(EditSite {
+        number,
+        edit,
+        guard,
+    })
+    .await
 }

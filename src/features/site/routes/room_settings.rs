@@ -45,6 +45,7 @@ pub(super) fn table() -> Vec<Route> {
                 .handle(received)
                 .await
         })
+        .guarded()
     };
     ROOM_SETTINGS.iter().copied().map(route).collect()
 }
@@ -89,14 +90,26 @@ impl SetRoomSetting {
         })
     }
 
-    async fn handle(self, Received { client, number, .. }: Received) -> HttpResult {
+    async fn handle(self, received: Received) -> HttpResult {
+        let Received {
+            client,
+            number,
+            guard,
+            ..
+        } = received;
         if let Value::Text(id) = &self.value
             && *self.setting == DEVICE
         {
             devices::check_choice(&client, &self.room, id).await?;
         }
         let edit = Edit::Set(self.room, self.setting, self.value);
-        client.call_for_json(EditSite { number, edit }).await
+        client
+            .call_for_json(EditSite {
+                number,
+                edit,
+                guard,
+            })
+            .await
     }
 }
 

@@ -88,6 +88,7 @@ fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
     }
     Ok(Enqueue {
         start_at: given.start_at,
+        start_copy: given.start_copy.unwrap_or(0),
         when,
         keep_wishes: given.keep_wishes && when == When::Replace,
         shuffle: given.shuffle,

@@ -43,6 +43,7 @@ pub(super) fn assign(
     let days = with_dates(client, days)?;
     let note = format!("assigned the day type {day_type} to {}", days.join(", "));
     let command = AssignDays {
+        instead_of: None,
         r#type: day_type,
         days: Words::Many(days),
         label,

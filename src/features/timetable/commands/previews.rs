@@ -33,6 +33,7 @@ pub(super) fn sheet(import: &SheetImport) -> String {
     paragraphs([
         rules("to add:", &import.added_rules),
         rules("to remove:", &import.removed_rules),
+        import.side_effects.iter().map(|one| line(one)).collect(),
     ])
 }
 

@@ -58,6 +58,8 @@ pub(crate) struct AssignDays {
     pub(crate) r#type: String,
     /// What people call the days.
     pub(crate) label: Option<String>,
+    /// The days of a special day that this one replaces, as the timetable lists them.
+    pub(crate) instead_of: Option<String>,
 }
 
 impl Command for AssignDays {
@@ -77,7 +79,11 @@ impl Command for AssignDays {
         if assigned.is_empty() {
             return Err(invalid("day needs days"));
         }
-        edit(&cx, Edit::AssignDays(assigned), None).await
+        let change = match self.instead_of {
+            Some(former) => Edit::ChangeDay(former.parse()?, assigned),
+            None => Edit::AssignDays(assigned),
+        };
+        edit(&cx, change, None).await
     }
 }
 

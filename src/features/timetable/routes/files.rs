@@ -23,6 +23,7 @@ use crate::features::timetable::report::{self, Done};
 use crate::features::timetable::request::{CheckMusic, GetSituation, GetTimetable};
 use crate::features::timetable::{find_zone, problems, warnings};
 use crate::reporting::monitor::problem::Condition;
+use lanradio_core::site::Guard;
 use lanradio_media::text::as_text;
 use lanradio_timetable::calendar_import::{Options, Plan};
 use lanradio_timetable::spreadsheet::{self, Defaults};
@@ -115,13 +116,12 @@ async fn add_rules(client: &RouteClient, file: Vec<u8>, given: SheetQuery) -> Ht
                 zone,
             },
         };
-        import.edit = work::apply(
-            client,
-            command_number(given.id.as_deref())?,
-            edit,
-            import.edit.warnings,
-        )
-        .await?;
+        let number = command_number(given.id.as_deref())?;
+        let guard = Guard {
+            revision: given.revision,
+            asks_first: given.ask_first,
+        };
+        import.edit = work::apply(client, number, guard, edit, import.edit.warnings).await?;
     }
     json_off_thread(move || import).await
 }
@@ -151,11 +151,13 @@ fn compare_sheet(
         .extend(unadopted_zone(table, given.zone.as_deref()));
     let rules = Vec::from_iter(sheet.rules.into_iter().map(|(_, rule)| rule));
     let replace = Replace::of(given.replace, given.replace_types);
+    let changes = RuleChanges::new(table, &rules, replace)?;
+    let side_effects = changes.side_effects();
     let RuleChanges {
         added,
         existing,
         removed,
-    } = RuleChanges::new(table, &rules, replace)?;
+    } = changes;
     let without_id = |rule| report::Rule {
         id: String::new(),
         ..report::Rule::new(rule)
@@ -170,6 +172,7 @@ fn compare_sheet(
             zone: table.zone_name.clone(),
             ..Done::default()
         },
+        side_effects,
         added_rules: added.into_iter().map(without_id).collect(),
         removed_rules: removed.into_iter().map(report::Rule::new).collect(),
         unknown_columns: sheet.unknown_columns,
@@ -231,9 +234,14 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
     } else {
         plan.check()?;
         let edit = Edit::ChangeDays(plan.changes.clone());
-        work::apply(client, command_number(given.id.as_deref())?, edit, notes).await?
+        let number = command_number(given.id.as_deref())?;
+        let guard = Guard {
+            revision: given.revision,
+            asks_first: given.ask_first,
+        };
+        work::apply(client, number, guard, edit, notes).await?
     };
-    json_off_thread(move || CalendarImport::new(plan, edit)).await
+    json_off_thread(move || CalendarImport::new(plan, &table, edit)).await
 }
 
 /// Reads a file of up to `limit_bytes`. Refuses clients that are not staff, and requests that a plain HTML form could have sent.
@@ -283,6 +291,8 @@ impl Parameters {
             replace_types: self.is_on("replace_types"),
             ignore_unknown: self.is_on("ignore_unknown"),
             dry_run: self.is_on("dry_run"),
+            revision: self.revision()?,
+            ask_first: self.is_on("ask_first"),
             new_sound: self.filled("new_sound").collect(),
         })
     }
@@ -296,7 +306,14 @@ impl Parameters {
             file: self.one("file")?,
             zone: self.one("zone")?,
             dry_run: self.is_on("dry_run"),
+            revision: self.revision()?,
+            ask_first: self.is_on("ask_first"),
         })
+    }
+
+    fn revision(&self) -> HttpResult<Option<u64>> {
+        let revision = self.one("revision")?.map(|text| text.parse()).transpose();
+        revision.map_err(|_| invalid("revision must be the number from /api/v1/site"))
     }
 
     fn one(&self, name: &'static str) -> HttpResult<Option<String>> {

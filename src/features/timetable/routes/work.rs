@@ -18,6 +18,7 @@ use crate::features::timetable::request::{EditTimetable, GetTimetable};
 use crate::features::timetable::situation::{Confirmed, zone_of};
 use crate::features::timetable::{problems, warnings};
 use crate::reporting::monitor::problem::Condition;
+use lanradio_core::site::Guard;
 use lanradio_timetable::{Edit, Rule, Timetable};
 
 /// The values of the timetable's commands that could select no rule, day or room.
@@ -56,19 +57,33 @@ pub(super) async fn edit(
     edit: Edit,
     warning: Option<String>,
 ) -> Result<Done, RequestError> {
-    apply(&cx.client, cx.number, edit, Vec::from_iter(warning)).await
+    apply(
+        &cx.client,
+        cx.number,
+        cx.guard,
+        edit,
+        Vec::from_iter(warning),
+    )
+    .await
 }
 
 /// Makes the edit with this `number`, once, and answers when the site has confirmed it. `notes` come before the other warnings.
 pub(super) async fn apply(
     client: &RouteClient,
     number: u64,
+    guard: Guard,
     edit: Edit,
     notes: Vec<String>,
 ) -> Result<Done, RequestError> {
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
-    let confirmed = client.call(EditTimetable { number, edit }).await?;
+    let confirmed = client
+        .call(EditTimetable {
+            number,
+            edit,
+            guard,
+        })
+        .await?;
     let is_quick = matches!(concern, Concern::Alarm | Concern::Nothing);
     let answer = move || {
         let mut done = done(&confirmed, &concern);
@@ -108,7 +123,9 @@ impl Concern {
             Edit::AddRules { .. } | Edit::ReplaceTypes { .. } | Edit::ChangeRule(_) => {
                 Concern::Rules
             }
-            Edit::AssignDays(days) => Concern::Days(days.first().map(|day| day.day_type.clone())),
+            Edit::AssignDays(days) | Edit::ChangeDay(_, days) => {
+                Concern::Days(days.first().map(|day| day.day_type.clone()))
+            }
             Edit::ChangeDays(_) => Concern::Days(None),
             Edit::Alarm(Some(_)) => Concern::Alarm,
             _ => Concern::Nothing,

@@ -13,6 +13,7 @@ use super::{Context, Output, TimetableService, trials};
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::features::site::edits::NO_TICKET;
+use crate::features::site::request::EditSite;
 use crate::features::timetable::request::{
     CheckMusic, EditTimetable, GetSound, SetTime, TimeSet, TimetableCall, Trial, TryRule,
 };
@@ -20,7 +21,7 @@ use crate::features::timetable::situation::{Confirmed, Edited};
 use crate::features::timetable::warnings;
 use crate::reporting::monitor::problem::Condition;
 
-use lanradio_core::site::{self, Changes, Confirmation};
+use lanradio_core::site::{self, Changes, Confirmation, Guard};
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::states::Source;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, alarm};
@@ -176,11 +177,21 @@ impl TimetableService {
                 result.map(|(edited, confirmation)| self.confirmed(edited, confirmation, cx)),
             );
         }
-        match self.site_edit_for(*request.edit, cx) {
+        let EditTimetable {
+            number,
+            edit,
+            guard,
+        } = request;
+        match self.site_edit_for(*edit, guard, cx) {
             Ok((edit, edited)) => {
                 let now = cx.now();
+                let request = EditSite {
+                    number,
+                    edit,
+                    guard,
+                };
                 self.edits
-                    .apply(cx.site, request.number, edit, Arc::new(edited), reply, now);
+                    .apply(cx.site, request, Arc::new(edited), reply, now);
             }
             Err(error) => reply.refuse(error),
         }
@@ -191,6 +202,7 @@ impl TimetableService {
     fn site_edit_for(
         &mut self,
         mut edit: Edit,
+        guard: Guard,
         cx: &mut Context<'_>,
     ) -> Result<(site::Edit, Edited), RequestError> {
         let rules = match &mut edit {
@@ -217,6 +229,7 @@ impl TimetableService {
             _ => None,
         };
         let effect = self.effect_of(edit, cx)?;
+        guard.check_side_effects(effect.side_effects)?;
         let edited = Edited {
             rules: changed.unwrap_or(effect.rules),
             added: effect.added,

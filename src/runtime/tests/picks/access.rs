@@ -124,6 +124,25 @@ fn guest_network_is_admitted_only_while_it_is_listed_and_a_viewer_learns_why() {
 }
 
 #[test]
+fn guest_network_that_would_lock_every_phone_out_is_refused() {
+    let (mut world, hall, ..) = on_air(600, &looped());
+    for (from, network) in [
+        ("10.0.0.99", "10.0.0.0/24"),
+        ("10.0.0.99", "10.0.0.64/26"),
+        ("127.0.0.1", "10.0.0.0/8"),
+        ("127.0.0.1", "0.0.0.0/0"),
+    ] {
+        let body = json!({ "networks": ["172.16.88.0/24", network] }).to_string();
+        let path = "/api/v1/site/networks";
+        let (status, refusal) = ask(&mut world, hall, (from, None), path, Some(&body));
+        assert_eq!(status, 409, "{network}");
+        assert!(refusal["error"].as_str().unwrap().starts_with(network));
+    }
+    let (_, site) = ask(&mut world, hall, ("10.0.0.99", None), "/api/v1/site", None);
+    assert_eq!(site["guest_networks"], json!([]));
+}
+
+#[test]
 fn client_that_is_not_local_reads_nothing_until_its_network_is_listed() {
     let (mut world, hall, ..) = on_air(600, &looped());
     let far = ("172.16.88.5", None);

@@ -347,6 +347,18 @@ fn list_begins_at_the_chosen_song_and_a_loop_keeps_the_earlier_ones() {
 }
 
 #[test]
+fn list_begins_at_the_chosen_copy_of_a_song() {
+    let (mut world, hall, bar) = rooms(60);
+    let mut enqueue = world.choose(&["x", "y", "x", "z"], When::Replace);
+    let catalog = world[bar].member().site_library.catalog();
+    enqueue.start_at = Some(enqueue.songs(&catalog, &Saved::default()).unwrap()[0]);
+    enqueue.start_copy = 1;
+    world.enqueue(bar, enqueue).unwrap();
+    world.run(2.0);
+    assert_eq!(world.titles(hall), ["x*", "z"]);
+}
+
+#[test]
 fn unavailable_songs_and_forbidden_addresses_are_refused() {
     let (mut world, hall, bar) = rooms(60);
     world.disk.put("other", 60);

@@ -136,7 +136,16 @@ fn closing_time_stops_a_station_that_is_already_silent() {
         replaces: false,
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
-    world.ask(bar, EditTimetable { number: 1, edit }).unwrap();
+    world
+        .ask(
+            bar,
+            EditTimetable {
+                number: 1,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
     world.run(10.0);
     world.pick(hall, &["x"], When::Replace);
     world.run(15.0);

@@ -263,7 +263,7 @@ impl Building {
             Setting::WishLimit => Edit::WishLimit(value % 10 + 1),
         };
         side.model.settings.insert(setting, (self.world.now, value));
-        self.command(side, Rule::Edits, |number| EditSite { number, edit })
+        self.command(side, Rule::Edits, |number| EditSite::new(number, edit))
     }
 
     pub(super) fn save_radio(&mut self, side: &mut Side) -> Result<(), Violation> {
@@ -273,7 +273,7 @@ impl Building {
             name,
             "http://radio.example/live".into(),
         ));
-        self.command(side, Rule::Edits, |number| EditSite { number, edit })
+        self.command(side, Rule::Edits, |number| EditSite::new(number, edit))
     }
 
     pub(super) fn raise_alarm(&mut self, side: &mut Side) -> Result<(), Violation> {
@@ -300,7 +300,11 @@ impl Building {
         edit: timetable::Edit,
     ) -> Result<(), Violation> {
         let edit = Box::new(edit);
-        self.command(side, rule, |number| EditTimetable { number, edit })
+        self.command(side, rule, |number| EditTimetable {
+            number,
+            edit,
+            guard: Default::default(),
+        })
     }
 
     pub(super) fn play_song(&mut self, side: &mut Side) -> Result<(), Violation> {

@@ -75,7 +75,18 @@ fn rule_from_before_its_music_gets_a_kind_and_keeps_it_through_an_edit_without_o
         music_kind: None,
         ..rule
     }));
-    assert!(world.ask(hall, EditTimetable { number: 1, edit }).is_err());
+    assert!(
+        world
+            .ask(
+                hall,
+                EditTimetable {
+                    number: 1,
+                    edit,
+                    guard: Default::default()
+                }
+            )
+            .is_err()
+    );
     world.run(5.0);
     assert_eq!(texts(&mut world, hall), [GONE]);
 }

@@ -24,7 +24,16 @@ pub(super) fn add_rules(world: &mut World, node: Id, rules: Vec<Rule>) {
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
     let number = world.random.bits();
-    world.ask(node, EditTimetable { number, edit }).unwrap();
+    world
+        .ask(
+            node,
+            EditTimetable {
+                number,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
 }
 
 fn first_rule(world: &mut World, node: Id) -> Rule {
@@ -53,7 +62,16 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
         replaces: false,
         zone: Some(TimeZone::get("UTC").unwrap()),
     });
-    world.ask(bar, EditTimetable { number: 1, edit }).unwrap();
+    world
+        .ask(
+            bar,
+            EditTimetable {
+                number: 1,
+                edit,
+                guard: Default::default(),
+            },
+        )
+        .unwrap();
     world.run(10.0);
     assert_eq!(world.titles(bar), ["alto*", "bass"]);
 

@@ -12,6 +12,7 @@ pub(in crate::server::mpd) fn saved() -> Saved {
         playlists: vec![Playlist {
             name: "Mix".into(),
             songs: vec![3, 99, 1, 3],
+            entries: vec![1, 2, 3, 4],
             revision: 1,
         }],
         radios: vec![Radio {

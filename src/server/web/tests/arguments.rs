@@ -47,7 +47,7 @@ const OBEYED: &str = r#"
     undo                  | {}                                          | Undo { number: 7, edit: None }
     undo                  | {"edit":"1f"}                               | Undo { number: 7, edit: Some(31) }
     volume                | {"room":"bar","percent":5,"muted":true}     | Some("bar"), change: MutedAt(5)
-    enqueue               | {"find":"a","when":"now"}                   | Find("a"), start_at: None, when: Now
+    enqueue               | {"find":"a","when":"now"}                   | Find("a"), start_at: None, start_copy: 0, when: Now
     withdraw              | {"song":"SONG"}                             | Withdraw {
     announce/cancel       | {"announcement":"SONG"}                     | CancelClips(Some(
     site/tune             | {"room":"bar","station":""}                 | Tune("bar", Some(""))
@@ -86,6 +86,13 @@ const OBEYED: &str = r#"
     playlists/add         | {"name":"a","songs":[]}                     | AddToPlaylist("a", [])
     playlists/remove      | {"name":"a","position":1}                   | RemoveFromPlaylist("a", [1])
     playlists/move        | {"name":"a","position":1,"to":2}            | MoveInPlaylist("a", 1, 2)
+    playlists/remove      | {"name":"a","entry":9}                      | RemoveEntry("a", 9)
+    playlists/move        | {"name":"a","entry":9,"after":8}            | MoveEntry("a", 9, Some(8))
+    radios/save           | {"name":"b","address":"http://example.org","instead_of":"a"} | ChangeRadio("a"
+    schedule/day          | {"days":"wed","type":"short","instead_of":"tue"} | ChangeDay(
+    site/name             | {"revision":5,"ask_first":true}             | revision: Some(5), asks_first: true
+    site/bass             | {"room":"bar","bass_db":3,"revision":5}     | revision: Some(5), asks_first: false
+    schedule/remove       | {"rules":["00c0ffee"],"revision":5}         | revision: Some(5)
     playlists/rename      | {"name":"a","new_name":"b"}                 | RenamePlaylist("a", "b")
     playlists/delete      | {"name":"a"}                                | DeletePlaylist("a")
     radios/save           | {"name":"a","address":"http://example.org"} | SaveRadio("a", "http://example.org")
@@ -126,6 +133,9 @@ const REFUSED: &str = r#"
     site/guests                | {}                                       | missing field `on`
     site/networks              | {}                                       | missing field `networks`
     site/networks              | {"networks":["10.88.0.1/24"]}            | did you mean 10.88.0.0/24
+    pause                      | {"revision":5}                           | no field `revision`
+    playlists/move             | {"name":"a","entry":9,"to":2}            | either position and to
+    playlists/remove           | {"name":"a","entry":9,"position":2}      | or else its entry
     site/unicast               | {}                                       | missing field `on`
     site/remove                | {"room":"bar","colour":1}                | no field `colour`
     site/max-volume            | {"limit":60}                             | its JSON body takes percent

@@ -1,32 +1,36 @@
 //! The edits that people make, and their translation into changes of the document.
 
 mod backups;
+mod naming;
 mod succession;
 mod tuning;
 
 use std::collections::BTreeSet;
 
 use super::change_id::ChangeId;
-use super::document::{Changes, Document, RULES};
-use super::guests::GuestMode;
+use super::document::{Changes, Document};
+use super::guests::{GuestMode, Guests};
 use super::history::Change;
 use super::networks::{self, Network};
 use super::refusal::Refusal;
-use super::renames::{self, Renames};
+use super::renames;
 use super::room_settings::RoomSetting;
 use super::saved::SavedEdit;
 use super::schema::{self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
-use super::view::{Kind, SpeakerView, View};
+use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
 use crate::station::room::{self, balance::Weights};
 pub use backups::backup;
 use lanradio_wire::NodeId;
-use lanradio_wire::directory::is_same_name;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
 use lanradio_wire::site::{Identity, Key, Value};
 pub(super) use succession::on_arrival;
 pub use tuning::Move;
+
+/// The side effect of turning guests on where nothing tells the phones of staff from others.
+const ALL_ARE_GUESTS: &str = "The building has no passphrase, so every phone becomes a guest, and so does this one. \
+    Only lanradio’s own computers can then change anything. To keep control from a phone, first set a passphrase on them.";
 
 /// A change of the site. Rooms are given by name or id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,6 +87,8 @@ pub(super) struct Effect {
     pub(super) targets: BTreeSet<NodeId>,
     /// What it does, in the past tense; `None` unless it changes something saved.
     pub(super) what: Option<String>,
+    /// A sentence for each thing that it changes without naming it.
+    pub(super) side_effects: Vec<String>,
     /// The change that it takes back.
     pub(super) undoes: Option<ChangeId>,
 }
@@ -97,7 +103,8 @@ pub(super) struct Context<'a> {
 
 impl Edit {
     /// What the edit does, if it changes something saved. Volumes, moves and the alarm do not.
-    fn describe(&self) -> Option<String> {
+    fn describe(&self, view: &View) -> Option<String> {
+        let named = |room: &str| view.find_room(room).map_or(room, Room::name).to_owned();
         Some(match self {
             Edit::Tune(..)
             | Edit::Move(_)
@@ -105,10 +112,10 @@ impl Edit {
             | Edit::Volume(..)
             | Edit::Volumes(..)
             | Edit::Write(_) => return None,
-            Edit::Rename(room, Some(name)) => format!("renamed {room} to {name}"),
-            Edit::Rename(room, None) => format!("removed the name of {room}"),
-            Edit::Set(room, setting, _) => format!("set the {} of {room}", setting.name()),
-            Edit::Remove(room) => format!("removed the room {room}"),
+            Edit::Rename(room, Some(name)) => format!("renamed {} to {name}", named(room)),
+            Edit::Rename(room, None) => format!("removed the name of {}", named(room)),
+            Edit::Set(room, setting, _) => format!("set the {} of {}", setting.name(), named(room)),
+            Edit::Remove(room) => format!("removed the room {}", named(room)),
             Edit::RemoveStation(name) => format!("removed the station {name}"),
             Edit::SiteName(_) => "set the site's name".into(),
             Edit::MaxVolume(_) => "set the volume limit".into(),
@@ -118,7 +125,7 @@ impl Edit {
             Edit::Unicast(_) => "switched separate streams".into(),
             Edit::Saved(edit) => edit.describe(),
             Edit::Timetable(_, what) => what.clone(),
-            Edit::Undo(id) => format!("undid the change {id}"),
+            Edit::Undo(_) => "reversed a change".into(),
             Edit::Import(_) => "restored a backup".into(),
         })
     }
@@ -132,7 +139,7 @@ pub(super) fn effect(
     cx: &Context<'_>,
 ) -> Result<Effect, Refusal> {
     let mut editor = Editor::new(document, view);
-    editor.effect.what = edit.describe();
+    editor.effect.what = edit.describe(view);
     match edit {
         Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
         Edit::Move(wanted) => editor.tune(&wanted)?,
@@ -156,6 +163,9 @@ pub(super) fn effect(
             editor.set_setting(schema::MAX, Some(number(percent.unwrap_or(MAX_VOLUME))))
         }
         Edit::Guests(mode) => {
+            if mode != GuestMode::Off && cx.keys.is_none() && !Guests::of(document).is_on {
+                editor.effect.side_effects.push(ALL_ARE_GUESTS.into());
+            }
             editor.effect.changes = mode.changes();
             editor.target_all();
         }
@@ -172,6 +182,7 @@ pub(super) fn effect(
         }
         Edit::Unicast(is_on) => editor.set_setting(schema::UNICAST, Some(Value::Flag(is_on))),
         Edit::Saved(edit) => {
+            editor.effect.side_effects = Vec::from_iter(edit.side_effect(document));
             editor.effect.changes = edit.changes(document, cx.keys, cx.seed)?;
             editor.target_all();
         }
@@ -284,64 +295,6 @@ impl<'a> Editor<'a> {
             columns.push((schema::VOLUME_FOR, Some(process)));
         }
         columns
-    }
-
-    fn rename(&mut self, room: &str, name: Option<&str>) -> Result<(), Refusal> {
-        let name = name.map(checked_name).transpose()?;
-        let joined = name.and_then(|name| {
-            let mut others = self.view.rooms.iter().map(|room| room.main());
-            others.find(|other| other.info.is_named && is_same_name(&other.name, name))
-        });
-        let speakers = self.view.find(room)?;
-        self.keep_station(self.view.find_room(room)?, &speakers);
-        self.record_rename(&speakers, name);
-        let is_single = speakers.len() == 1;
-        for speaker in speakers {
-            check_free(speaker, speaker.info.fixed.name, "--name")?;
-            let mut columns = vec![(schema::NAME, name.map(text))];
-            let is_new = |name: &&str| {
-                speaker
-                    .chosen_name()
-                    .is_none_or(|own| !is_same_name(own, name))
-            };
-            if is_single
-                && let Some(old) = name
-                    .filter(is_new)
-                    .and_then(|name| self.predecessor(speaker, name))
-            {
-                columns.extend(self.without_own_settings(speaker, self.inheritance(old)));
-                self.succeed(speaker, old, columns);
-                return Ok(());
-            }
-            // The speaker takes the station of the room that it joins. Otherwise it keeps that of its old room.
-            let station = self.chosen_station(joined.unwrap_or(speaker));
-            let joins = joined.is_some_and(|other| !is_same_name(&other.name, &speaker.name));
-            if joins || !speaker.info.fixed.station && !self.has_station(speaker, &station) {
-                columns.extend(station.columns());
-            }
-            self.set(speaker, columns);
-        }
-        Ok(())
-    }
-
-    /// Lets the rules follow these speakers to their new name, unless another speaker keeps the old one.
-    fn record_rename(&mut self, renamed: &[&SpeakerView], name: Option<&str>) {
-        let Some(first) = renamed.first() else { return };
-        let namesakes = self
-            .view
-            .speakers()
-            .filter(|other| is_same_name(&other.name, &first.name));
-        // The beacons of a speaker that is cut off do not show its latest rename.
-        let old = self.row(first).chosen_name().unwrap_or(&first.name);
-        // A visitor's name ends with its process, so it is not worth storing for a site without rules.
-        let matters = first.kind == Kind::Resident || self.document.table_digest(RULES) != 0;
-        // Without a name, the room is called after its host, which only its own computer knows.
-        let new = name.map_or_else(|| first.info.id.to_string(), Into::into);
-        if matters && namesakes.count() == renamed.len() && new != old {
-            self.effect
-                .changes
-                .push(Renames::of_rooms(self.document).record(old, &new));
-        }
     }
 
     fn set_room_setting(

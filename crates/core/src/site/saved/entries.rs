@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::prelude::{BASE64_STANDARD, Engine};
 
 use super::PLAYLISTS;
-use crate::site::document::{Changes, Document};
+use crate::site::document::{Changes, Document, hash};
 use crate::site::schema::{as_text, text};
 use lanradio_wire::site::{Key, Value};
 
@@ -106,6 +106,12 @@ impl<'a> Entries<'a> {
 
     pub(super) fn songs(&self) -> Vec<u64> {
         self.entries.iter().map(|entry| entry.song).collect()
+    }
+
+    /// The entries' ids, as numbers that JavaScript can hold.
+    pub(super) fn ids(&self) -> Vec<u64> {
+        let id = |entry: &Entry<'_>| hash(&(entry.run, entry.index)) >> 16;
+        self.entries.iter().map(id).collect()
     }
 
     pub(super) fn len(&self) -> usize {

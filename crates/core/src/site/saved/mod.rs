@@ -43,7 +43,9 @@ pub struct Playlist {
     pub name: String,
     /// The ids of its songs, in order.
     pub songs: Vec<u64>,
-    /// A checksum, which changes with the name and the songs.
+    /// The id of each song's entry, which stays the same while others are added, moved and removed.
+    pub entries: Vec<u64>,
+    /// A checksum, which changes with the name, the songs and their entries.
     pub revision: u64,
 }
 
@@ -69,12 +71,18 @@ pub enum SavedEdit {
     RemoveFromPlaylist(String, Vec<usize>),
     /// Moves the song at the first position to the second.
     MoveInPlaylist(String, usize, usize),
+    /// Removes the entry with this id.
+    RemoveEntry(String, u64),
+    /// Moves the entry with the first id behind that with the second, or to the top.
+    MoveEntry(String, u64, Option<u64>),
     /// Gives a playlist a name that no other one has.
     RenamePlaylist(String, String),
     /// Deletes a playlist.
     DeletePlaylist(String),
     /// Creates a radio, or replaces its address.
     SaveRadio(String, String),
+    /// Gives a radio a name that no other one has, and an address.
+    ChangeRadio(String, Radio),
     /// Deletes a radio.
     DeleteRadio(String),
 }
@@ -160,15 +168,29 @@ impl SavedEdit {
             SavedEdit::AddToPlaylist(name, _) | SavedEdit::InsertIntoPlaylist(name, ..) => {
                 format!("added songs to the playlist {name}")
             }
-            SavedEdit::RemoveFromPlaylist(name, _) => {
+            SavedEdit::RemoveFromPlaylist(name, _) | SavedEdit::RemoveEntry(name, _) => {
                 format!("removed songs from the playlist {name}")
             }
-            SavedEdit::MoveInPlaylist(name, ..) => format!("moved a song in the playlist {name}"),
+            SavedEdit::MoveInPlaylist(name, ..) | SavedEdit::MoveEntry(name, ..) => {
+                format!("moved a song in the playlist {name}")
+            }
             SavedEdit::RenamePlaylist(name, new) => format!("renamed the playlist {name} to {new}"),
             SavedEdit::DeletePlaylist(name) => format!("deleted the playlist {name}"),
             SavedEdit::SaveRadio(name, _) => format!("saved the radio {name}"),
+            SavedEdit::ChangeRadio(name, _) => format!("changed the radio {name}"),
             SavedEdit::DeleteRadio(name) => format!("deleted the radio {name}"),
         }
+    }
+
+    /// The sentence that says what a new playlist or radio would replace.
+    pub(super) fn side_effect(&self, document: &Document) -> Option<String> {
+        let saved = || Saved::of(document, None);
+        let (kind, name) = match self {
+            SavedEdit::SavePlaylist(name, _) => ("playlist", saved().playlist(name)?.name.clone()),
+            SavedEdit::SaveRadio(name, _) => ("radio", saved().radio(name)?.name.clone()),
+            _ => return None,
+        };
+        Some(format!("The existing {kind} “{name}” is replaced."))
     }
 
     /// Works out what it changes. `seed` makes the ids of new entries.
@@ -189,11 +211,19 @@ impl SavedEdit {
                 playlists().remove(&name, &positions, seed)
             }
             SavedEdit::MoveInPlaylist(name, from, to) => playlists().reorder(&name, from, to, seed),
+            SavedEdit::RemoveEntry(name, entry) => {
+                let playlists = playlists();
+                playlists.remove(&name, &[playlists.position(&name, entry)?], seed)
+            }
+            SavedEdit::MoveEntry(name, entry, after) => {
+                playlists().move_entry(&name, entry, after, seed)
+            }
             SavedEdit::RenamePlaylist(name, new_name) => playlists().rename(&name, &new_name),
             SavedEdit::DeletePlaylist(name) => playlists().delete(&name),
             SavedEdit::SaveRadio(name, address) => {
                 Radios::of(document, keys).save(&[(&name, &address)])
             }
+            SavedEdit::ChangeRadio(name, new) => Radios::of(document, keys).change(&name, &new),
             SavedEdit::DeleteRadio(name) => Radios::of(document, keys).delete(&name),
         }
     }

@@ -72,11 +72,13 @@ impl<'a> Playlists<'a> {
     pub(super) fn list(&self) -> Vec<Playlist> {
         let playlist = |stored: &Stored<'_>| {
             let songs = stored.entries.songs();
+            let entries = stored.entries.ids();
             Playlist {
                 name: stored.name.clone(),
                 // JavaScript can hold 48 bits as a number.
-                revision: hash(&(&stored.name, &songs)) >> 16,
+                revision: hash(&(&stored.name, &songs, &entries)) >> 16,
                 songs,
+                entries,
             }
         };
         let complete = self
@@ -160,6 +162,29 @@ impl<'a> Playlists<'a> {
         let song = songs.remove(from);
         songs.insert(to, song);
         Ok(self.or_anew(old, old.entries.reorder(from, to, seed), &songs, seed))
+    }
+
+    /// The changes that move an entry behind another, or to the top.
+    pub(super) fn move_entry(
+        &self,
+        name: &str,
+        entry: u64,
+        after: Option<u64>,
+        seed: u64,
+    ) -> Result<Changes, Refusal> {
+        let from = self.position(name, entry)?;
+        let gap = match after {
+            Some(after) => self.position(name, after)? + 1,
+            None => 0,
+        };
+        self.reorder(name, from, gap - usize::from(from < gap), seed)
+    }
+
+    /// Where the entry with this id is now.
+    pub(super) fn position(&self, name: &str, entry: u64) -> Result<usize, Refusal> {
+        let playlist = self.get(name)?;
+        let position = playlist.entries.ids().iter().position(|id| *id == entry);
+        position.ok_or_else(|| Refusal::NoSuchEntry(playlist.name.clone()))
     }
 
     pub(super) fn rename(&self, name: &str, new_name: &str) -> Result<Changes, Refusal> {

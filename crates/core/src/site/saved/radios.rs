@@ -98,6 +98,16 @@ impl<'a> Radios<'a> {
         Ok(changes.into_iter().collect())
     }
 
+    /// The changes that replace the radio `name` with `new`.
+    pub(super) fn change(&self, name: &str, new: &Radio) -> Result<Changes, Refusal> {
+        let mut changes = BTreeMap::from_iter(self.delete(name)?);
+        if !new.is_named(name) && self.rows(&new.name).next().is_some() {
+            return Err(Refusal::RadioExists(new.name.clone()));
+        }
+        changes.extend(self.save(&[(&new.name, &new.address)])?);
+        Ok(changes.into_iter().collect())
+    }
+
     pub(super) fn delete(&self, name: &str) -> Result<Changes, Refusal> {
         let changes = Changes::from_iter(
             self.rows(name)

@@ -91,6 +91,8 @@ pub(super) struct World {
     pub(super) done: BTreeMap<u64, Confirmation>,
     /// The tickets of the edits that no disk has taken.
     pub(super) unstored: BTreeSet<u64>,
+    /// The tickets of the edits that have lost to a simultaneous one.
+    pub(super) overruled: BTreeSet<u64>,
     /// Event counters, by name.
     pub(super) counts: BTreeMap<Counter, u64>,
     /// Pending events, each addressed to one process of one host.
@@ -108,6 +110,7 @@ impl World {
             random: Random::new(seed),
             done: BTreeMap::new(),
             unstored: BTreeSet::new(),
+            overruled: BTreeSet::new(),
             counts: BTreeMap::new(),
             events: BTreeMap::new(),
             serial: 0,
@@ -399,6 +402,7 @@ impl World {
                     process.as_mut().unwrap().replaced.push(replacement);
                 }
                 Output::Unstored(ticket) => _ = self.unstored.insert(ticket),
+                Output::Overruled(ticket) => _ = self.overruled.insert(ticket),
                 Output::GivenUp(..) => *backups += 1,
                 Output::Done(ticket, confirmation) => {
                     assert!(self.done.insert(ticket, confirmation).is_none());

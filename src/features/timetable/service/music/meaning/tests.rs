@@ -10,6 +10,7 @@ fn saved() -> Saved {
     let playlist = Playlist {
         name: "Folk".into(),
         songs: vec![2],
+        entries: vec![1],
         revision: 1,
     };
     Saved {
