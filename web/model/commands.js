@@ -7,6 +7,7 @@
 
 import { now } from './browser.js';
 import { call, Refusal } from './node.js';
+import { sendAsking } from './questions.js';
 import { withId } from './requests.js';
 import { readRole } from './session.js';
 import { notify, state, update } from './store.js';
@@ -49,7 +50,7 @@ export function command(request, { topic = 'site', lane = topic, apply = () => f
 async function send(request, change) {
   change.isSent = true;
   try {
-    return await call(withId(request));
+    return await sendAsking(withId(request), call);
   } catch (error) {
     update({ pending: state.pending.filter(other => other !== change) });
     notify(/** @type {Error} */ (error).message);

@@ -28,10 +28,13 @@ export class Refusal extends Error {
   /**
    * @param {number} status
    * @param {string} reason
+   * @param {{ code?: string, side_effects?: string[] }} body
    */
-  constructor(status, reason) {
+  constructor(status, reason, { code, side_effects = [] } = {}) {
     super(reason.charAt(0).toUpperCase() + reason.slice(1));
     this.status = status;
+    this.code = code;
+    this.sideEffects = side_effects;
   }
 }
 
@@ -97,8 +100,8 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return withProgress(response, timer.progress);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
-  const { code, error } = (await response.json().catch(() => null)) ?? {};
-  throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`));
+  const { code, error, side_effects } = (await response.json().catch(() => null)) ?? {};
+  throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`), { code, side_effects });
 }
 
 /**

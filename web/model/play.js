@@ -20,7 +20,7 @@ import { count, titleOf } from './text.js';
 
 /**
  * `startAt` is the id of a song in the library. `isLasting` applies to moving the `rooms`.
- * @typedef {{ shuffle?: boolean, startAt?: string, rooms?: Room[], isLasting?: boolean }} Options
+ * @typedef {{ shuffle?: boolean, startAt?: string, startCopy?: number, rooms?: Room[], isLasting?: boolean }} Options
  */
 
 /** A station's name can have 64 bytes. The rest is for the ending that the page adds. */
@@ -39,7 +39,7 @@ export const isSingle = choice => ('songs' in choice && choice.songs.length === 
  * @param {string} name What the user calls the choice.
  * @param {Options} options
  */
-export async function play(choice, name, { shuffle = false, startAt, rooms, isLasting = false } = {}) {
+export async function play(choice, name, { shuffle = false, startAt, startCopy, rooms, isLasting = false } = {}) {
   // The room of the node itself may be among those that move, so their station is addressed by name.
   const station = rooms ? { name: stationFor(rooms) } : shownStation();
   const target = station?.name ?? null;
@@ -57,7 +57,7 @@ export async function play(choice, name, { shuffle = false, startAt, rooms, isLa
   const repeat = interlude ? undefined : hours === 'none' && before?.repeat === 'all';
   /** @type {BodyOf<'enqueue'>} */
   const placement = keepsQueue ? { when: 'now' } : { when: 'replace', keep_wishes: true, repeat };
-  const enqueue = post('enqueue', { ...choice, ...placement, interlude, shuffle, start_at: startAt });
+  const enqueue = post('enqueue', { ...choice, ...placement, interlude, shuffle, start_at: startAt, start_copy: startCopy });
   const added = await command(toStation(enqueue, station), { lane: 'play' });
   if (!added) return;
 

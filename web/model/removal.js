@@ -45,12 +45,12 @@ export async function forgetFolders(computer, shown) {
 }
 
 /**
- * Removes an offline speaker with the folders of its computer.
+ * Removes an offline speaker with the folders of its computer. Resolves to the node's response.
  * @param {Speaker} speaker
  * @param {string} computer
  * @param {Loss} shown
  */
 export async function removeComputer({ id }, computer, shown) {
   await forgetFolders(computer, shown);
-  await call(withId(post('site/remove', { room: id })));
+  return call(withId(post('site/remove', { room: id })));
 }

@@ -50,6 +50,7 @@
  * @typedef {RouteWith<{ responses: { 200: { content: { 'application/json': unknown } } } }>} JsonRoute
  * @typedef {{ [R in Route]: `stations/{station}/${R}` extends Route ? R : never }[Route]} StationRoute
  * @typedef {{ [R in JsonRoute]: 'offset' | 'limit' extends keyof ParametersOf<R> ? R : never }[JsonRoute]} PagedRoute
+ * @typedef {{ [R in CommandRoute]: 'ask_first' extends KeyOfAny<BodyOf<R>> ? R : never }[CommandRoute]} EditRoute
  * @typedef {{ [R in PostRoute]: 'id' extends KeyOfAny<BodyOf<R>> ? R : never }[PostRoute] | 'library/rescan' | 'library/uploads/remove'
  *   } CommandRoute The routes that take a command's `id`. The two of the library accept it, but do not list it.
  */

@@ -3,7 +3,7 @@
 // A request is a value that remembers its route, so the function that sends it knows the type of the response.
 
 /** @import { ApiRequest, BodyOf, Fields, ParametersOf } from './request-types.js' */
-/** @import { CommandRoute, EmptyRoute, FileRoute, GetRoute, PagedRoute, PostRoute, Route, StationRoute } from './request-types.js' */
+/** @import { CommandRoute, EditRoute, EmptyRoute, FileRoute, GetRoute, PagedRoute, PostRoute, Route, StationRoute } from './request-types.js' */
 
 import { randomId } from './browser.js';
 
@@ -62,6 +62,26 @@ export const getArtwork = path => ({ route: 'songs/{id}/cover', method: 'GET', p
  * @returns {ApiRequest<R>}
  */
 export const withId = request => ({ ...request, body: { ...request.body, id: randomId() } });
+
+/**
+ * Makes an edit overwrite no change after `revision`, and ask before it changes anything that it does not name.
+ * @template {EditRoute} R
+ * @param {ApiRequest<R>} request
+ * @param {number} [revision]
+ * @returns {ApiRequest<R>}
+ */
+export const guarded = (request, revision) => ({ ...request, body: { ...request.body, revision, ask_first: true } });
+
+/**
+ * The same edit, once the user has agreed to its side effects.
+ * @template {Route} R
+ * @param {ApiRequest<R>} request
+ * @returns {ApiRequest<R>}
+ */
+export const withoutAsking = request =>
+  request.file
+    ? { ...request, path: request.path.replace(/&ask_first$/, '') }
+    : { ...request, body: { ...request.body, ask_first: false } };
 
 /**
  * Asks for a part of a list.

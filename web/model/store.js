@@ -38,6 +38,7 @@ export const EMPTY_QUEUE = {
 };
 /** @type {Site} */
 export const EMPTY_SITE = {
+  revision: 0,
   name: null,
   rooms: [],
   stations: [],
@@ -83,6 +84,8 @@ export const state = {
   /** The parts of the address after `#/`. */
   route: /** @type {string[]} */ ([]),
   sheet: /** @type {(() => View) | null} */ (null),
+  /** Asks whether an edit may have these side effects, in place of `sheet`. */
+  question: /** @type {{ sideEffects: string[], sheet: () => View, answer: (isYes: boolean) => void } | null} */ (null),
   toast: /** @type {{ text: string, action?: Action } | null} */ (null),
   /** A message that stays while no node answers. */
   outage: '',

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { forgetFolders } from '../model/removal.js';
-import { replaceableBy } from '../model/settings/site.js';
-import { fakeNode, partial, room, show } from './support/site.js';
+import { mayReplace } from '../model/settings/site.js';
+import { fakeNode, partial, room } from './support/site.js';
 
 /** @type {(online: boolean, resident?: boolean) => Speaker} */
 const speaker = (online, resident = true) => partial({ id: 'speaker', online, resident });
@@ -22,8 +22,8 @@ test('only a single running resident replaces a speaker, and only the one offlin
     room('Both', { speakers: [speaker(false), speaker(false)] }),
     room('Dead', { speakers: [speaker(false)] }),
   ];
-  show({ rooms });
-  assert.deepEqual(rooms.map(replaceableBy), [['Half', 'Dead'], [], [], [], []]);
+  const offered = rooms.map(one => rooms.filter(other => mayReplace(one, other)).map(({ name }) => name));
+  assert.deepEqual(offered, [['Half', 'Dead'], [], [], [], []]);
 });
 
 test('a folder that was not shown stops the removal', async () => {

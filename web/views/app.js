@@ -167,7 +167,7 @@ export function App() {
     </nav>
     <main tabindex="-1">
       <div class="banners">
-        ${alarmBanner()}
+        ${!state.sheet && alarmBanner()}
         ${state.outage && html`<p id="outage" class="note banner" role="alert">${state.outage}</p>`}
         ${announcementBanner()}
       </div>
@@ -177,6 +177,6 @@ export function App() {
     </main>
     <${MiniPlayer} isHidden=${!state.role || current?.id === 'playing'} />
     ${toast()}
-    <${Sheet} />
+    <${Sheet}>${alarmBanner()}<//>
     <${DropZone} />`;
 }

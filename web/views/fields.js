@@ -5,15 +5,18 @@
 import { html, useState } from '../vendor.js';
 import { withValue } from './parts.js';
 
+/** The attributes of a text field that needs more than spaces. */
+export const NOT_BLANK = { required: true, pattern: '.*\\S.*' };
+
 /**
- * The values of a form, and a function that changes some of them.
+ * The values of a form, and a function that changes some of them. Those that the user has not touched follow `shown`.
  * @template T
- * @param {T} initial
+ * @param {T} shown
  * @returns {[T, (changes: Partial<T>) => void]}
  */
-export function useFields(initial) {
-  const [values, setValues] = useState(initial);
-  return [values, changes => setValues(values => ({ ...values, ...changes }))];
+export function useFields(shown) {
+  const [typed, setTyped] = useState(/** @type {Partial<T>} */ ({}));
+  return [{ ...shown, ...typed }, changes => setTyped(typed => ({ ...typed, ...changes }))];
 }
 
 /**

@@ -22,10 +22,11 @@ import { item } from './sheet.js';
 /**
  * In a list that can be played as a whole, which is `within`, a tap by staff plays on from the song, and a button opens its menu.
  * Elsewhere a tap opens the menu, and the button does the most common thing: staff play the song next, and guests wish for it.
+ * `copy` counts the earlier copies of the song in the list.
  * @param {Song} song
- * @param {{ within?: List, key?: string, leading?: View, details?: string | null, trailing?: View, extras?: () => View }} options
+ * @param {{ within?: List, key?: string, copy?: number, leading?: View, details?: string | null, trailing?: View, extras?: () => View }} options
  */
-export function songRow(song, { within, key = song.id, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
+export function songRow(song, { within, key = song.id, copy, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
   const { id, artist, artists = artist ? [artist] : [], album_id, available: isAvailable } = song;
   const name = song.title === undefined ? t('A song that has left the library') : titleOf(song);
   const choice = { songs: [id] };
@@ -42,7 +43,7 @@ export function songRow(song, { within, key = song.id, leading, details = dotted
     within &&
     isStaff() &&
     isAvailable &&
-    (() => ('beside' in within ? playInFolder(within.beside, name, id) : play(within, name, { startAt: id })));
+    (() => ('beside' in within ? playInFolder(within.beside, name, id) : play(within, name, { startAt: id, startCopy: copy })));
   const shortcut = playOn
     ? menuButton(playable)
     : isStaff()

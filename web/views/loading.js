@@ -81,6 +81,8 @@ export function useList(request, fields, version) {
       /** @type {ResponseOf<PagedRoute>} */
       const page = await call(withRange(request, offset, Math.min(wanted - offset, LARGEST_PAGE)));
       const joined = Object.fromEntries(fields.map(field => [field, [...itemsOf(list, field), ...itemsOf(page, field)]]));
+      // A playlist has the id of each song's entry beside its songs.
+      if ('entries' in page) joined.entries = [...(list?.entries ?? []), ...(page.entries ?? [])];
       list = { ...page, ...list, ...joined, total: lengthOf(page) ? page.total : offset, version };
     } while (lengthOf(list) < Math.min(wanted, list.total));
     remembered.delete(path);

@@ -3,10 +3,34 @@
 /** @import { View } from '../vendor.js' */
 /** @import { Icon } from './icons.js' */
 
+import { sleep } from '../model/browser.js';
 import { cachedCover, wantCover } from '../model/covers.js';
 import { t } from '../model/language.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
+
+/** The second tap of a double tap comes within this time, even if the command has been answered by then. */
+const DOUBLE_TAP_MS = 400;
+
+/** The label that each button had when it sent a command that is still pending. @type {WeakMap<EventTarget, string>} */
+const busy = new WeakMap();
+
+/**
+ * The click handler of a button. If `run` returns a promise, the button ignores taps until that is settled, or its label changes.
+ * @param {string} label
+ * @param {() => unknown} run
+ */
+const once =
+  (label, run) =>
+  async (/** @type {{ currentTarget: EventTarget }} */ { currentTarget: control }) => {
+    if (busy.get(control) === label) return;
+    const result = run();
+    busy.delete(control);
+    if (!(result instanceof Promise)) return;
+    busy.set(control, label);
+    await Promise.allSettled([result, sleep(DOUBLE_TAP_MS)]);
+    if (busy.get(control) === label) busy.delete(control);
+  };
 
 /**
  * A button with only an icon.
@@ -16,7 +40,7 @@ import { icon } from './icons.js';
  * @param {Record<string, unknown>} attributes
  */
 export const iconButton = (name, label, run, { class: more = '', ...attributes } = {}) =>
-  html`<button type="button" class="round ${more}" aria-label=${label} title=${label} onClick=${() => run()} ...${attributes}>
+  html`<button type="button" class="round ${more}" aria-label=${label} title=${label} onClick=${once(label, run)} ...${attributes}>
     ${icon(name)}
   </button>`;
 
@@ -28,7 +52,7 @@ export const iconButton = (name, label, run, { class: more = '', ...attributes }
  * @param {Record<string, unknown>} attributes
  */
 export const button = (name, label, run, { class: more = '', ...attributes } = {}) =>
-  html`<button type="button" class="pill ${more}" onClick=${() => run()} ...${attributes}>
+  html`<button type="button" class="pill ${more}" onClick=${once(label, run)} ...${attributes}>
     ${name && icon(name)}<span>${label}</span>
   </button>`;
 
@@ -117,7 +141,7 @@ export const row = ({ key, open, acts, leading, title, details, trailing, class:
   ${
     typeof open === 'string'
       ? html`<a class="body" href=${open}>${leading}${words(title, details)}</a>`
-      : html`<button class="body" type="button" aria-haspopup=${acts ? null : 'dialog'} onClick=${open}>
+      : html`<button class="body" type="button" aria-haspopup=${acts ? null : 'dialog'} onClick=${once(title, open)}>
         ${leading}${words(title, details)}
       </button>`
   }

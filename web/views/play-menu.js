@@ -5,15 +5,15 @@
 
 import { chooseStation } from '../model/events.js';
 import { t } from '../model/language.js';
-import { addToPlaylist, enqueue } from '../model/library.js';
+import { addToPlaylist, createPlaylist, enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
-import { isGuest, isStaff, notify, state } from '../model/store.js';
-import { isSameName } from '../model/text.js';
+import { isGuest, isStaff, state } from '../model/store.js';
 import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
+import { input, NOT_BLANK, useFields } from './fields.js';
 import { button, iconButton } from './parts.js';
-import { item, openForm, openSheet } from './sheet.js';
+import { Form, item, openSheet } from './sheet.js';
 import { hasChoiceOfRooms, openWhere } from './where.js';
 
 /**
@@ -21,22 +21,21 @@ import { hasChoiceOfRooms, openWhere } from './where.js';
  * @typedef {{ choice: Choice, name: string, details?: string, art?: View, isAvailable?: boolean, extras?: () => View }} Playable
  */
 
+/** @typedef {{ verb: string, submit: (name: string, revision: number) => unknown, name?: string, revision?: number }} NameProps */
+
+/** @param {NameProps} props */
+function PlaylistName({ verb, submit, name = '', revision }) {
+  const [{ text }, set] = useFields({ text: name });
+  return html`<${Form} verb=${verb} revision=${revision} submit=${(/** @type {number} */ revision) => submit(text.trim(), revision)}>
+    ${input('Name of the playlist', text, text => set({ text }), { name: 'name', ...NOT_BLANK, autofocus: true })}
+  <//>`;
+}
+
 /**
- * Asks for a name that no playlist has yet.
  * @param {string} title
- * @param {string} verb
- * @param {(name: string) => unknown} submit
- * @param {string} value The current name.
+ * @param {NameProps} props
  */
-export const askPlaylistName = (title, verb, submit, value = '') =>
-  openForm(title, {
-    fields: [{ label: 'Name of the playlist', value }],
-    verb,
-    submit: name =>
-      !isSameName(name, value) && state.site.playlists.some(other => isSameName(other.name, name))
-        ? notify(`There is already a playlist “${name}”. Choose another name.`)
-        : submit(name),
-  });
+export const askPlaylistName = (title, props) => openSheet(title, '', () => html`<${PlaylistName} ...${props} />`);
 
 /**
  * @param {LibraryChoice} choice
@@ -44,7 +43,7 @@ export const askPlaylistName = (title, verb, submit, value = '') =>
  */
 export const openPlaylists = (choice, name) =>
   openSheet('Add to a playlist', name, () => [
-    item('add', 'New playlist', () => askPlaylistName('New playlist', 'Create', playlist => addToPlaylist(playlist, choice))),
+    item('add', 'New playlist', () => askPlaylistName('New playlist', { verb: 'Create', submit: name => createPlaylist(name, choice) })),
     state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
   ]);
 

@@ -102,7 +102,7 @@ function unavailableNote({ songs = 0, ...counts }) {
 const openQueueMenu = queue =>
   openSheet(t('Queue'), '', () => [
     (playingOf(queue) || queue.waiting > 0) &&
-      item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', 'Save', saveQueue)),
+      item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', { verb: 'Save', submit: saveQueue })),
     queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
   ]);
 

@@ -4,6 +4,7 @@
 /** @import { Room, Source, Speaker } from '../model/types.js' */
 /** @import { View } from '../vendor.js' */
 
+import { confirmChange } from '../model/edits.js';
 import { forgetFolders, readLoss, removeComputer } from '../model/removal.js';
 import { get } from '../model/requests.js';
 import { replace } from '../model/route.js';
@@ -43,8 +44,7 @@ function ComputerForm({ name, computer, speaker }) {
   const { loss, placeholder, reload } = useLoss(computer);
   if (!loss) return placeholder;
   const remove = async () => {
-    await removeComputer(speaker, computer, loss).finally(reload);
-    notify(`Removed ${name}`);
+    confirmChange(`Removed ${name}`, await removeComputer(speaker, computer, loss).finally(reload));
     if (state.route[0] === 'settings' && state.route[2] === speaker.id) replace('settings');
     return true;
   };

@@ -1,14 +1,17 @@
 // Menus and forms in a modal sheet, and the message that confirms an action.
 
 /** @import { View } from '../vendor.js' */
+/** @import { Site } from '../model/types.js' */
 /** @import { Icon } from './icons.js' */
 
 import { t } from '../model/language.js';
+import { call, Refusal } from '../model/node.js';
+import { get } from '../model/requests.js';
 import { guardSheet } from '../model/route.js';
 import { notify, state, update } from '../model/store.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
-import { iconButton } from './parts.js';
+import { button, iconButton } from './parts.js';
 
 export const closeSheet = () => update({ sheet: null });
 
@@ -22,7 +25,7 @@ export function openSheet(title, details, content, leading) {
   guardSheet();
   update({
     toast: null,
-    sheet: () => html`<div key=${title + details}>
+    sheet: () => html`<div key=${title + details} class="sheet" hidden=${Boolean(state.question)}>
       <header>
         ${leading}
         <div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>
@@ -49,25 +52,40 @@ export function item(name, label, run) {
 
 /**
  * A form in a sheet, which closes once `submit` resolves to true. If `submit` throws, the form stays and shows the error.
- * @param {{ verb: string, submit: () => unknown, class?: string, children: View }} props
+ *
+ * A form that edits an item has the `revision` at which the item was read. If somebody else has changed the item since, `reload` reads
+ * it again for the fields that were not touched, and describes it. The user can then save over it.
+ * @param {{ verb: string, submit: (revision: number) => unknown, revision?: number, reload?: (site: Site) => Promise<string> | string,
+ *   class?: string, children: View }} props
  */
-export function Form({ verb, submit, class: more, children }) {
+export function Form({ verb, submit, revision, reload, class: more, children }) {
   const [{ isBusy, error }, setStatus] = useState({ isBusy: false, error: '' });
+  const seen = useRef(revision);
+  const form = useRef(/** @type {HTMLFormElement | null} */ (null));
+  // The sheet opens after this effect, and would take the focus back.
+  useLayoutEffect(() => queueMicrotask(() => focusFirstField(form.current)), []);
+  const describe = async (/** @type {Error} */ error) => {
+    if (!(error instanceof Refusal && error.code === 'stale_revision') || revision === undefined) return error.message;
+    const site = await call(get('site'));
+    const present = await reload?.(site);
+    seen.current = site.revision;
+    return present ? `Somebody else has just changed this to:\n${present}\nSave again to replace that.` : error.message;
+  };
   const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     const { sheet } = state;
     setStatus({ isBusy: true, error: '' });
     try {
       // The user may have closed the sheet by then, and opened another.
-      if ((await submit()) && state.sheet === sheet) closeSheet();
+      if ((await submit(seen.current ?? state.site.revision)) && state.sheet === sheet) closeSheet();
       setStatus({ isBusy: false, error: '' });
     } catch (error) {
-      const { message } = /** @type {Error} */ (error);
+      const message = await describe(/** @type {Error} */ (error)).catch(error => error.message);
       if (state.sheet === sheet) setStatus({ isBusy: false, error: message });
       else notify(message);
     }
   };
-  return html`<form class=${more} onSubmit=${onSubmit}>
+  return html`<form ref=${form} class=${more} onSubmit=${onSubmit}>
     ${children}
     <footer>
       ${error && html`<p class="note alert" role="alert">${error}</p>`}<button class="pill filled" disabled=${isBusy}>${verb}</button>
@@ -75,37 +93,19 @@ export function Form({ verb, submit, class: more, children }) {
   </form>`;
 }
 
-/**
- * @typedef {{ label: string, value?: string, type?: 'url' }} Field
- * @typedef {{ fields: Field[], verb: string, submit: (...values: string[]) => unknown }} FormProps
- */
-
-/** @param {FormProps} props */
-function TextForm({ fields, verb, submit }) {
-  const inputs = () => [...(document.querySelector('dialog')?.querySelectorAll('input') ?? [])];
-  // The sheet opens after this effect, and would take the focus back.
-  useLayoutEffect(
-    () =>
-      queueMicrotask(() => {
-        inputs()[0]?.focus();
-        inputs()[0]?.select();
-      }),
-    [],
-  );
-  return html`<${Form} verb=${verb} submit=${() => submit(...inputs().map(input => input.value.trim()))}>
-    ${fields.map(
-      ({ label, value = '', type = 'text' }) =>
-        html`<label>${label}<input type=${type} defaultValue=${value} required pattern=".*\\S.*" autocomplete="off" /></label>`,
-    )}
-  <//>`;
+/** @param {HTMLFormElement | null} form */
+function focusFirstField(form) {
+  const field = /** @type {HTMLInputElement | null | undefined} */ (form?.querySelector('[autofocus]'));
+  field?.focus();
+  field?.select();
 }
 
-/**
- * Opens a form that has only text fields.
- * @param {string} title
- * @param {FormProps} props
- */
-export const openForm = (title, props) => openSheet(title, '', () => html`<${TextForm} ...${props} />`);
+/** @param {NonNullable<typeof state.question>} question */
+const questionView = ({ sideEffects, answer }) => html`<section id="question" class="stack">
+  <h2 id="question-title">Do you want this too?</h2>
+  ${sideEffects.map(sentence => html`<p class="note words">${sentence}</p>`)}
+  ${button(null, 'No, change nothing', () => answer(false))}${button(null, 'Yes, go ahead', () => answer(true), { class: 'filled' })}
+</section>`;
 
 /** The live region for messages. While a sheet is open, only its own is filled, because a modal dialog covers everything else. */
 export function toast(isInSheet = false) {
@@ -122,13 +122,16 @@ export function toast(isInSheet = false) {
   }</div>`;
 }
 
-export function Sheet() {
+/** @param {{ children: View }} props `children` are shown above every sheet, because a modal dialog covers the page. */
+export function Sheet({ children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => {
+    if (state.question && state.question.sheet !== state.sheet) state.question.answer(false);
     if (!state.sheet) dialog.current?.close();
     else if (!dialog.current?.open) dialog.current?.showModal();
     else if (!dialog.current.contains(document.activeElement)) dialog.current.querySelector('button')?.focus();
   }, [state.sheet]);
+  useLayoutEffect(() => /** @type {HTMLElement | null} */ (document.querySelector('#question button'))?.focus(), [state.question]);
   // Selecting a field's text and letting go outside the sheet is a click on the backdrop too, and must not discard the form.
   const pressed = useRef(/** @type {EventTarget | null} */ (null));
   const onPointerDown = (/** @type {Event} */ event) => {
@@ -137,7 +140,8 @@ export function Sheet() {
   const onClick = (/** @type {Event} */ event) => event.target === dialog.current && pressed.current === dialog.current && closeSheet();
   // The event comes late, perhaps after the next sheet has opened.
   const onClose = () => dialog.current?.open || closeSheet();
-  return html`<dialog ref=${dialog} aria-labelledby="sheet-title" ...${{ onClose, onPointerDown, onClick }}>
-    ${state.sheet?.()}${toast(true)}
+  return html`<dialog ref=${dialog} aria-labelledby=${state.question ? 'question-title' : 'sheet-title'}
+    ...${{ onClose, onPointerDown, onClick }}>
+    ${state.sheet && children}${state.question && questionView(state.question)}${state.sheet?.()}${toast(true)}
   </dialog>`;
 }

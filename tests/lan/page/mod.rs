@@ -18,4 +18,5 @@ mod settings;
 mod site;
 mod timetable;
 mod timetable_forms;
+mod two_phones;
 mod unattended;

@@ -20,7 +20,8 @@ fn offline_room_is_replaced_from_the_list_of_problems() {
     phone.click_on(&format!("{entry}?.querySelector('a')"));
     phone.shows("h1", &["shed"]);
     phone.tap("Replace with Counter");
-    phone.tap("Replace");
+    phone.tap("Save");
+    phone.tap("Yes, go ahead");
     phone.wait("$('h1').textContent === 'shed' && !$('#replacing')");
 }
 
@@ -39,12 +40,13 @@ fn new_computer_takes_the_place_of_an_offline_room() {
     }
     phone.shows("dialog .chips button", &["<i>attic", "shed"]);
     phone.set("[name=value]", " SHED ");
-    phone.wait("$('dialog .note').textContent.includes('shed')");
-    phone.set("[name=value]", "shed 2");
-    phone.wait("!$('dialog .note')");
+    phone.tap("Save");
+    phone.wait("$('#question').textContent.includes('replaces the offline one of “shed”')");
+    phone.tap("No, change nothing");
     phone.tap("<i>attic");
-    phone.wait("$('dialog .note').textContent.includes('<i>attic') && !$('i')");
-    phone.tap("Replace");
+    phone.tap("Save");
+    phone.wait("$('#question').textContent.includes('<i>attic') && !$('i')");
+    phone.tap("Yes, go ahead");
     phone.shows("h1", &["<i>attic"]);
     phone.wait("$('main').textContent.includes('30 ms') && !$('#replacing')");
     phone.wait(&format!(

@@ -81,8 +81,8 @@ fn room_is_set_up_unless_its_flags_decide_and_a_backup_restores_it() {
 
     // Without a passphrase, the switch would lock this phone out too.
     phone.tap("Guests can wish for songs");
-    phone.shows("#sheet-title", &["Make every phone a guest?"]);
-    phone.tap("Close");
+    phone.wait("$('#question').textContent.includes('every phone becomes a guest')");
+    phone.tap("No, change nothing");
     phone.wait("!$('[role=switch]').checked");
     assert_eq!(site(&studio)["guests"], false);
 

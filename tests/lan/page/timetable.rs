@@ -194,19 +194,23 @@ fn sheet_is_previewed_and_replacing_all_rules_is_confirmed() {
     start("replace_types");
     phone.shows("#added-rules b", &["New"]);
     phone.shows("#removed-rules b", &["Old"]);
-    phone.save();
+    phone.tap("Import");
+    phone.tap("Yes, go ahead");
+    phone.wait("!$('dialog[open]')");
     phone.shows("#rules b", &["Usual", "New"]);
 
-    for (answer, left) in [
-        ("No, change nothing", &["Usual", "New"][..]),
-        ("Yes, remove 1 rule and import", &["New"]),
+    for (answers, left) in [
+        (&["No, change nothing", "Close"][..], &["Usual", "New"][..]),
+        (&["Yes, go ahead"], &["New"]),
     ] {
         start("replace");
         phone.shows("#removed-rules b", &["Usual"]);
         phone.tap("Import");
-        phone.shows("#sheet-title", &["Remove 1 rule?"]);
+        phone.wait("$('#question').textContent.includes('removed: “Usual”')");
         assert_eq!(schedule(&studio)["rules"].as_array().unwrap().len(), 2);
-        phone.tap(answer);
+        for answer in answers {
+            phone.tap(answer);
+        }
         phone.wait("!$('dialog[open]')");
         phone.shows("#rules b", left);
     }

@@ -79,6 +79,8 @@ fn saving_a_form_keeps_what_another_phone_has_changed() {
     let id = schedule(&studio)["rules"][0]["id"].take();
     let other = json!({ "rule": id, "when": "daily 22:30", "announce": "chime", "label": "Late" });
     post(&phone, "schedule/change", &other);
+    phone.tap("Save");
+    phone.wait("$('dialog [role=alert]').textContent.includes('Late · 22:30')");
     phone.save();
     let rule = schedule(&studio)["rules"][0].take();
     assert_eq!([&rule["when"], &rule["label"]], ["mon-sat 22:30", "Late"]);
@@ -90,6 +92,8 @@ fn saving_a_form_keeps_what_another_phone_has_changed() {
     }
     phone.set("[name=label]", "Book fair");
     post(&phone, "schedule/day", &fair("short"));
+    phone.tap("Save");
+    phone.wait("$('dialog [role=alert]').textContent.includes('Fair · Short day')");
     phone.save();
     phone.shows(
         "#special-days :is(b, small)",

@@ -2,50 +2,46 @@
 //
 // The commands of forms throw, so that the form can show the error beside what was typed. The others show it as a message.
 
-/** @import { ApiRequest, BodyOf, CommandRoute, ResponseOf } from '../request-types.js' */
+/** @import { ApiRequest, BodyOf, EditRoute, ResponseOf } from '../request-types.js' */
 /** @import { Room, Site, Song, Speaker } from '../types.js' */
 
 import { command } from '../commands.js';
+import { confirmChange, press, submit } from '../edits.js';
 import { download, upload } from '../files.js';
-import { call } from '../node.js';
-import { get, post, postFile, withId } from '../requests.js';
+import { get, guarded, post, postFile } from '../requests.js';
 import { offlineSpeakers } from '../rooms.js';
 import { notify, state } from '../store.js';
 import { titleOf } from '../text.js';
 
-/**
- * Sends the command of a form.
- * @param {ApiRequest<CommandRoute>} request
- * @param {string} message
- */
-async function submit(request, message) {
-  await call(withId(request));
-  notify(message);
-  return true;
-}
+/** @type {(name: string, revision: number) => Promise<boolean>} An empty name is none. */
+export const setName = (name, revision) =>
+  submit(post('site/name', name ? { name } : {}), name ? `The building is called ${name}` : 'Removed the name', revision);
 
-/** @param {string} name Empty for none. */
-export const setName = name =>
-  submit(post('site/name', name ? { name } : {}), name ? `The building is called ${name}` : 'Removed the name');
-
-/** @param {number | null} percent */
-export const setVolumeLimit = percent =>
+/** @type {(percent: number | null, revision: number) => Promise<boolean>} */
+export const setVolumeLimit = (percent, revision) =>
   percent === null
-    ? submit(post('site/max-volume'), 'Removed the volume limit')
-    : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`);
+    ? submit(post('site/max-volume'), 'Removed the volume limit', revision)
+    : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`, revision);
 
-/** @param {number} limit */
-export const setWishLimit = limit => submit(post('site/wish-limit', { limit }), 'Saved the wish limit');
+/** @type {(limit: number, revision: number) => Promise<boolean>} */
+export const setWishLimit = (limit, revision) => submit(post('site/wish-limit', { limit }), 'Saved the wish limit', revision);
 
-/** @param {string[]} networks */
-export const setGuestNetworks = networks => submit(post('site/networks', { networks }), 'Saved the guest networks');
+/** @type {(networks: string[], revision: number) => Promise<boolean>} */
+export const setGuestNetworks = (networks, revision) => submit(post('site/networks', { networks }), 'Saved the guest networks', revision);
+
+/**
+ * Sends the edit of a switch or a list, which shows at once. While another is pending, the user has seen more than the site's revision.
+ * @param {ApiRequest<EditRoute>} request
+ * @param {{ lane?: string, apply: (site: Site) => boolean }} options
+ */
+const choose = (request, options) => command(guarded(request, state.pending.length ? undefined : state.site.revision), options);
 
 /**
  * @param {boolean} on
  * @param {boolean} uploads
  */
 export const setGuests = (on, uploads) =>
-  command(post('site/guests', on ? { on, uploads } : { on }), {
+  choose(post('site/guests', on ? { on, uploads } : { on }), {
     apply: (/** @type {Site} */ site) => {
       const differs = site.guests !== on || (on && site.guest_uploads !== uploads);
       Object.assign(site, { guests: on, guest_uploads: uploads });
@@ -55,7 +51,7 @@ export const setGuests = (on, uploads) =>
 
 /** @param {boolean} on */
 export const setUnicast = on =>
-  command(post('site/unicast', { on }), {
+  choose(post('site/unicast', { on }), {
     apply: (/** @type {Site} */ site) => {
       const differs = site.unicast !== on;
       site.unicast = on;
@@ -72,31 +68,28 @@ const wholeRoom = room => (room.speakers.length > 1 ? room.name : room.id);
 /**
  * @param {Room} room
  * @param {string} name
+ * @param {number} revision
  */
-export const renameRoom = (room, name) => submit(post('site/rename', { room: wholeRoom(room), name }), `Renamed to ${name}`);
+export const renameRoom = (room, name, revision) =>
+  submit(post('site/rename', { room: wholeRoom(room), name }), `Renamed to ${name}`, revision);
 
 /**
- * The names under which a room's speaker would take the place of an offline one. This mirrors the node's rule for `site/rename`.
- * @param {Room} room
+ * Whether to suggest the computer of `room` in place of that of `other`. The node says what will really happen before it happens.
+ * @type {(room: Room, other: Room) => boolean}
  */
-export function replaceableBy({ id, speakers }) {
-  if (speakers.length > 1 || !speakers[0].resident || !speakers[0].online) return [];
-  return state.site.rooms.filter(other => other.id !== id && offlineSpeakers(other).length === 1).map(({ name }) => name);
-}
+export const mayReplace = ({ speakers }, other) =>
+  speakers.length === 1 && speakers[0].resident && speakers[0].online && offlineSpeakers(other).length === 1;
 
 /**
  * Takes a speaker out of its room, by naming it after its computer again.
  * @param {Speaker} speaker
  */
-export async function separate({ id }) {
-  if (await command(post('site/rename', { room: id }))) notify('The loudspeaker is now a room of its own');
-}
+export const separate = ({ id }) =>
+  press(post('site/rename', { room: id }), 'The loudspeaker is now a room of its own', state.site.revision);
 
-/**
- * @param {Speaker} speaker
- * @param {number} delay_ms
- */
-export const setDelay = ({ id }, delay_ms) => submit(post('site/delay', { room: id, delay_ms }), `The delay is ${delay_ms} ms`);
+/** @type {(speaker: Speaker, delay_ms: number, revision: number) => Promise<boolean>} */
+export const setDelay = ({ id }, delay_ms, revision) =>
+  submit(post('site/delay', { room: id, delay_ms }), `The delay is ${delay_ms} ms`, revision);
 
 /**
  * The expected effect of a command that sets a field of some speakers.
@@ -123,7 +116,7 @@ export function setTone(room, setting, db) {
   const target = { room: wholeRoom(room) };
   const request = setting === 'bass' ? post('site/bass', { ...target, bass_db: db }) : post('site/treble', { ...target, treble_db: db });
   const ids = room.speakers.map(({ id }) => id);
-  return command(request, { lane: room.id, apply: withField(ids, `${setting}_db`, db) });
+  return choose(request, { lane: room.id, apply: withField(ids, `${setting}_db`, db) });
 }
 
 /**
@@ -131,14 +124,14 @@ export function setTone(room, setting, db) {
  * @param {BodyOf<'site/channel'>['channel']} channel
  */
 export const setChannel = ({ id }, channel) =>
-  command(post('site/channel', { room: id, channel }), { lane: id, apply: withField([id], 'channel', channel) });
+  choose(post('site/channel', { room: id, channel }), { lane: id, apply: withField([id], 'channel', channel) });
 
 /**
  * @param {Speaker} speaker
  * @param {string | null} device Null for the default one.
  */
 export const setDevice = ({ id }, device) =>
-  command(post('site/device', { room: id, device: device ?? undefined }), { lane: id, apply: withField([id], 'device', device) });
+  choose(post('site/device', { room: id, device: device ?? undefined }), { lane: id, apply: withField([id], 'device', device) });
 
 /**
  * It shares a lane with the choice of the device, and so plays on the new one.
@@ -168,7 +161,7 @@ export async function backUp() {
  * @param {File} file
  */
 export async function restore(file) {
-  const { missing } = await upload(postFile('site/import', file));
-  notify('Restored the backup');
-  return missing;
+  const response = await upload(postFile('site/import', file));
+  confirmChange('Restored the backup', response);
+  return response.missing;
 }

@@ -2,11 +2,12 @@
 
 /** @import { CalendarImport, SheetImport } from './types.js' */
 
+import { confirmChange } from '../edits.js';
 import { upload } from '../files.js';
+import { sendAsking } from '../questions.js';
 import { postFile } from '../requests.js';
 import { count } from '../text.js';
 import { deviceZone } from './dates.js';
-import { confirmChange } from './schedule.js';
 
 /**
  * `days` and `announce` are for rows that have none. `replace` is the parameter that removes other rules, or empty.
@@ -23,21 +24,25 @@ export const IGNORE = 'ignore';
 /**
  * @param {'schedule/import' | 'schedule/import/preview'} route
  * @param {Sheet} sheet
+ * @param {number} [revision]
  * @returns {Promise<SheetImport>}
  */
-function sendSheet(route, { file, replace, days, announce, ignoresUnknown }) {
+function sendSheet(route, { file, replace, days, announce, ignoresUnknown }, revision) {
   const replacing = { replace: replace === 'replace', replace_types: replace === 'replace_types' };
-  return upload(postFile(route, file, { days, announce, ignore_unknown: ignoresUnknown, zone: deviceZone(), ...replacing }));
+  const query = { days, announce, ignore_unknown: ignoresUnknown, zone: deviceZone(), ...replacing, revision, ask_first: true };
+  return sendAsking(postFile(route, file, query), upload);
 }
 
 /**
  * @param {'schedule/holidays' | 'schedule/holidays/preview'} route
  * @param {Calendar} calendar
+ * @param {number} [revision]
  * @returns {Promise<CalendarImport>}
  */
-function sendCalendar(route, { file, type, name, choices }) {
+function sendCalendar(route, { file, type, name, choices }, revision) {
   const map = [...choices].filter(([, choice]) => choice).map(([title, choice]) => `${title}=${choice}`);
-  return upload(postFile(route, file, { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map }));
+  const query = { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map, revision, ask_first: true };
+  return sendAsking(postFile(route, file, query), upload);
 }
 
 /**
@@ -49,9 +54,12 @@ export const previewRules = sheet => sendSheet('schedule/import/preview', { ...s
 /** @param {Calendar} calendar */
 export const previewCalendar = calendar => sendCalendar('schedule/holidays/preview', calendar);
 
-/** @param {Sheet} sheet */
-export async function importRules(sheet) {
-  const response = await sendSheet('schedule/import', sheet);
+/**
+ * @param {Sheet} sheet
+ * @param {number} revision
+ */
+export async function importRules(sheet, revision) {
+  const response = await sendSheet('schedule/import', sheet, revision);
   const existing = response.rules.length - response.added;
   const parts = [
     `Added ${count(response.added, 'rule')}`,
@@ -61,8 +69,11 @@ export async function importRules(sheet) {
   return confirmChange(parts.filter(Boolean).join(', '), response);
 }
 
-/** @param {Calendar} calendar */
-export async function importCalendar(calendar) {
-  const response = await sendCalendar('schedule/holidays', calendar);
+/**
+ * @param {Calendar} calendar
+ * @param {number} revision
+ */
+export async function importCalendar(calendar, revision) {
+  const response = await sendCalendar('schedule/holidays', calendar, revision);
   return confirmChange(`Added ${count(response.added, 'special day')}${response.removed ? `, ${response.removed} removed` : ''}`, response);
 }

@@ -1,17 +1,17 @@
 // The settings of one room: its name and its tone, and the device, channel and delay of each of its loudspeakers.
 
 /** @import { BodyOf } from '../../model/request-types.js' */
-/** @import { Room, Speaker } from '../../model/types.js' */
+/** @import { Room, Site, Speaker } from '../../model/types.js' */
 
 import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { get } from '../../model/requests.js';
 import { offlineSpeakers } from '../../model/rooms.js';
-import { renameRoom, replaceableBy, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
+import { mayReplace, renameRoom, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
-import { dotted, isSameName } from '../../model/text.js';
+import { dotted } from '../../model/text.js';
 import { html, useState } from '../../vendor.js';
-import { input, select } from '../fields.js';
+import { input, NOT_BLANK, select, useFields } from '../fields.js';
 import { useJson } from '../loading.js';
 import { button, empty, iconButton } from '../parts.js';
 import { problemNotes } from '../problems.js';
@@ -110,10 +110,10 @@ function speakerGroup(room, speaker, index) {
   const askDelay = () =>
     ask('Delay', {
       label: 'Delay, in milliseconds',
-      value: delayMs ?? 0,
+      value: site => site.rooms.flatMap(room => room.speakers).find(({ id }) => id === speaker.id)?.delay_ms ?? 0,
       field: { type: 'number', min: -5000, max: 5000, step: 'any', required: true },
       help: 'If this room is ahead of the others, raise the number. If it lags behind them, lower it, also below zero.',
-      save: text => setDelay(speaker, Number(text)),
+      save: (text, revision) => setDelay(speaker, Number(text), revision),
     });
   const delivery = state.peers.find(peer => peer.name === room.name)?.delivery;
   const computer = speaker.online
@@ -131,22 +131,22 @@ function speakerGroup(room, speaker, index) {
   ]);
 }
 
-/** @param {{ room: Room, name?: string }} props `name` is the one that the form suggests. */
-function NameForm({ room, name = room.name }) {
-  const [text, setText] = useState(name);
-  const offered = replaceableBy(room);
-  const replaced = offered.find(name => isSameName(name, text.trim()));
-  const chips = offered.map(name => button(null, name, () => setText(name), { key: name, 'aria-pressed': name === replaced }));
-  const help = replaced
-    ? html`<p class="note words">
-        This computer replaces the offline one of “${replaced}”, which leaves the list. It takes over the volume, delay, channel, tone,
-        station and Home Assistant player, but not the sound device.
-      </p>`
-    : html`<small>Two running computers with the same name form one room, such as a stereo pair.</small>`;
-  return html`<${Form} verb=${replaced ? 'Replace' : 'Save'} submit=${() => text === room.name || renameRoom(room, replaced ?? text.trim())}>
-    ${input('Name of the room', text, setText, { name: 'value', autofocus: true, required: true, pattern: '.*\\S.*' })}
+/** @param {{ room: Room, revision: number, name?: string }} props `name` is the one that the form suggests. */
+function NameForm({ room, revision, name }) {
+  const [shown, setShown] = useState(room);
+  const [{ text }, set] = useFields({ text: name ?? shown.name });
+  const offered = state.site.rooms.filter(other => mayReplace(shown, other));
+  const chips = offered.map(({ name }) => button(null, name, () => set({ text: name }), { key: name, 'aria-pressed': name === text }));
+  const submit = (/** @type {number} */ revision) => text === shown.name || renameRoom(shown, text.trim(), revision);
+  const reload = (/** @type {Site} */ site) => {
+    const present = site.rooms.find(other => other.speakers.some(({ id }) => id === room.id));
+    if (present) setShown(present);
+    return present?.name;
+  };
+  return html`<${Form} verb="Save" submit=${submit} revision=${revision} reload=${reload}>
+    ${input('Name of the room', text, text => set({ text }), { name: 'value', autofocus: true, ...NOT_BLANK })}
     ${chips.length > 0 && html`<fieldset><legend>Or replace an offline room</legend><div class="chips">${chips}</div></fieldset>`}
-    <div role="status">${help}</div>
+    <small>Two running computers with the same name form one room, such as a stereo pair.</small>
   <//>`;
 }
 
@@ -158,12 +158,12 @@ function replacementNote(room) {
     offline > 1
       ? 'To replace the offline computers and keep their settings, first make each a room of its own. Then give the new ones those names.'
       : `To replace the offline computer and keep its settings, set up a new one and name it “${room.name}”.`;
-  const successors = state.site.rooms.filter(other => replaceableBy(other).includes(room.name));
+  const successors = state.site.rooms.filter(other => mayReplace(other, room));
   const replace = (/** @type {Room} */ other) => () =>
     openSheet(
       `Replace ${room.name} with ${other.name}`,
       `“${other.name}” will be called “${room.name}”.`,
-      () => html`<${NameForm} room=${other} name=${room.name} />`,
+      () => html`<${NameForm} room=${other} revision=${state.site.revision} name=${room.name} />`,
     );
   return html`<p id="replacing" class="note words">${text}</p>
     ${
@@ -179,7 +179,7 @@ export function RoomSettings() {
   const id = state.route[2];
   const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === id || speaker.replaces.includes(id)));
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
-  const askName = () => openSheet('Name', '', () => html`<${NameForm} room=${room} />`);
+  const askName = () => openSheet('Name', '', () => html`<${NameForm} room=${room} revision=${state.site.revision} />`);
   const isNameFixed = room.speakers.some(speaker => speaker.fixed.includes('name'));
   return html`<header class="title"><h1>${room.name}</h1></header>
     ${problemNotes(problemsOfRoom(room))}

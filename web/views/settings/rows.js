@@ -1,8 +1,10 @@
 // The elements that the settings are made of.
 
+/** @import { Site } from '../../model/types.js' */
 /** @import { View } from '../../vendor.js' */
 
-import { html } from '../../vendor.js';
+import { state } from '../../model/store.js';
+import { html, useState } from '../../vendor.js';
 import { input, useFields } from '../fields.js';
 import { icon } from '../icons.js';
 import { words } from '../parts.js';
@@ -40,16 +42,21 @@ export const toggle = (title, details, isOn, set) => html`<label class="setting"
 
 /**
  * `field` has the attributes of the input.
- * @typedef {{ label: string, value: string | number | null, help?: string, field?: Record<string, unknown>,
- *   save: (text: string) => unknown }} Question
+ * @typedef {{ label: string, value: (site: Site) => string | number | null | undefined, help?: string, field?: Record<string, unknown>,
+ *   save: (text: string, revision: number) => unknown }} Question
  */
 
 /** @param {Question} props */
 function ValueForm({ label, value, help, field, save }) {
-  const [{ text }, set] = useFields({ text: String(value ?? '') });
-  // Saving an unedited value would undo what somebody else has set meanwhile.
-  const submit = () => text === String(value ?? '') || save(text.trim());
-  return html`<${Form} verb="Save" submit=${submit}>
+  const [site, setSite] = useState(state.site);
+  const textIn = (/** @type {Site} */ site) => String(value(site) ?? '');
+  const [{ text }, set] = useFields({ text: textIn(site) });
+  const submit = (/** @type {number} */ revision) => text === textIn(site) || save(text.trim(), revision);
+  const reload = (/** @type {Site} */ present) => {
+    setSite(present);
+    return textIn(present) || 'None';
+  };
+  return html`<${Form} verb="Save" submit=${submit} revision=${site.revision} reload=${reload}>
     ${input(label, text, text => set({ text }), { name: 'value', autofocus: true, ...field })}
     ${help && html`<small>${help}</small>`}
   <//>`;

@@ -11,7 +11,6 @@ import { EMPTY_SITE, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
 import { html } from '../../vendor.js';
 import { pageLink } from '../share.js';
-import { item, openSheet } from '../sheet.js';
 import { backupGroup } from './backup.js';
 import { GuestCard } from './card.js';
 import { LeftOut } from './left-out.js';
@@ -25,14 +24,19 @@ const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard, 'left-out': 
 /** @param {Site} site */
 function building({ name, max_volume_percent: limit }) {
   const askName = () =>
-    ask('Name', { label: 'Name of the building', value: name, help: 'Guests see it on the page and on their card.', save: setName });
+    ask('Name', {
+      label: 'Name of the building',
+      value: site => site.name,
+      help: 'Guests see it on the page and on their card.',
+      save: setName,
+    });
   const askLimit = () =>
     ask('Volume limit', {
       label: 'Highest volume, in per cent',
-      value: limit,
+      value: site => site.max_volume_percent,
       field: { type: 'number', min: 0, max: 200 },
       help: 'No room gets louder than this, except for the emergency alarm. Leave it empty for no limit.',
-      save: text => setVolumeLimit(text ? Number(text) : null),
+      save: (text, revision) => setVolumeLimit(text ? Number(text) : null, revision),
     });
   return group('Building', [
     setting('Name', name ?? 'None', askName),
@@ -41,24 +45,15 @@ function building({ name, max_volume_percent: limit }) {
   ]);
 }
 
-/** Without a passphrase, nothing tells the phones of staff from those of guests. */
-function confirmGuests() {
-  const warning = html`<p class="inset">
-    The building has no passphrase, so every phone becomes a guest, and so does this one. To keep control from a phone, first
-    run <code>lanradio setup</code> on every computer and set a passphrase.
-  </p>`;
-  openSheet('Make every phone a guest?', '', () => [warning, item('wish', 'Yes, make every phone a guest', () => setGuests(true, false))]);
-}
-
 /** @param {string[]} networks */
 function guestNetworks(networks) {
   const askNetworks = () =>
     ask('Guest networks', {
       label: 'Networks, separated by commas',
-      value: networks.join(', '),
+      value: site => site.guest_networks.join(', '),
       field: { placeholder: '10.88.0.0/24', autocapitalize: 'off', spellcheck: false },
       help: 'Enter your guest Wi-Fi if it is a network of its own. Phones there are never more than guests without the password, so do not enter your own. Your router must let them reach this computer.',
-      save: text => setGuestNetworks(text.split(/[\s,]+/).filter(Boolean)),
+      save: (text, revision) => setGuestNetworks(text.split(/[\s,]+/).filter(Boolean), revision),
     });
   return setting('Guest networks', networks.join(', ') || 'None; guests must be on the computers’ network', askNetworks);
 }
@@ -73,12 +68,12 @@ function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limi
   const askLimit = () =>
     ask('Wish limit', {
       label: 'Songs that each guest can have waiting',
-      value: limit,
+      value: site => site.wish_limit,
       field: { type: 'number', min: 1, max: 100, required: true },
-      save: text => setWishLimit(Number(text)),
+      save: (text, revision) => setWishLimit(Number(text), revision),
     });
   return group('Guests', [
-    toggle('Guests can wish for songs', others, isOn, on => (on && !hasKey ? confirmGuests() : setGuests(on, false))),
+    toggle('Guests can wish for songs', others, isOn, on => setGuests(on, false)),
     isOn && [
       toggle('Guests can upload songs', 'Their files play unchecked, and do not stay in the library', mayUpload, uploads =>
         setGuests(true, uploads),

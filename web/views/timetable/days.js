@@ -5,9 +5,9 @@
 import { isStaff } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { dayName, deviceDate, fullDate } from '../../model/timetable/dates.js';
-import { dayTypesOf, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
+import { dayTypesOf, readSchedule, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
 import { daysInWords, formatDates, parseDates, parseWeekdays, typeName } from '../../model/timetable/when.js';
-import { html } from '../../vendor.js';
+import { html, useState } from '../../vendor.js';
 import { input, select, useFields } from '../fields.js';
 import { button, empty } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
@@ -32,7 +32,8 @@ function effectOf(schedule, type) {
 }
 
 /** @param {{ schedule: Schedule, days: string, special?: SpecialDay }} props */
-function DayForm({ schedule, days, special }) {
+function DayForm({ schedule, days, special: opened }) {
+  const [special, setSpecial] = useState(opened);
   const [draft, set] = useFields({
     isWeekly: !parseDates(days),
     from: '',
@@ -44,12 +45,17 @@ function DayForm({ schedule, days, special }) {
     label: special?.label ?? '',
   });
   const { isWeekly, weekdays, type, newType, label } = draft;
-  const submit = () => {
+  const submit = (/** @type {number} */ revision) => {
     if (isWeekly && !weekdays.length) throw new Error('Choose at least one weekday.');
     const edited = { type: type === NEW_TYPE ? newType.trim() : type, label: label.trim() };
-    return saveDays(isWeekly ? weekdays : [formatDates(draft)], edited, special);
+    return saveDays({ days: isWeekly ? weekdays : [formatDates(draft)], ...edited, instead_of: special?.days }, revision);
   };
-  return html`<${Form} class="long" verb="Save" submit=${submit}>
+  const reload = async () => {
+    const present = (await readSchedule({ days: 1 })).special_days.find(other => other.days === days);
+    if (present) setSpecial(present);
+    return present && dotted(present.label, typeName(present.type));
+  };
+  return html`<${Form} class="long" verb="Save" submit=${submit} revision=${opened && schedule.revision} reload=${reload}>
     ${chipGroup(
       'When',
       [chip('On dates', !isWeekly, () => set({ isWeekly: false })), chip('Every week', isWeekly, () => set({ isWeekly: true }))],
@@ -100,7 +106,7 @@ export function SpecialDays({ schedule }) {
     const open = () =>
       openSheet(title, details, () => [
         item('edit', 'Edit', () => openDay(schedule, days)),
-        item('remove', 'Remove', () => removeDays(special)),
+        item('remove', 'Remove', () => removeDays(special, schedule.revision)),
       ]);
     return entry({ key: days, title, details, open });
   };

@@ -1,9 +1,9 @@
 // The forms that import a spreadsheet or a calendar. Each shows what it will do as soon as a file is chosen.
 
 /** @import { View } from '../../vendor.js' */
-/** @import { Sheet } from '../../model/timetable/imports.js' */
 /** @import { CalendarImport, CalendarTitle, Rule, Schedule, SheetImport } from '../../model/timetable/types.js' */
 
+import { state } from '../../model/store.js';
 import { count, dotted, isSameName } from '../../model/text.js';
 import { dateSpan } from '../../model/timetable/dates.js';
 import { IGNORE, importCalendar, importRules, previewCalendar, previewRules } from '../../model/timetable/imports.js';
@@ -12,8 +12,8 @@ import { capital, daysInWords, typeName, WEEKDAYS } from '../../model/timetable/
 import { html, useRef } from '../../vendor.js';
 import { checkbox, fileField, input, select, useFields } from '../fields.js';
 import { useLoad } from '../loading.js';
-import { button, withValue, words } from '../parts.js';
-import { closeSheet, Form, openSheet } from '../sheet.js';
+import { withValue, words } from '../parts.js';
+import { Form, openSheet } from '../sheet.js';
 import { NEW_TYPE, SoundField, weekdayChips } from './fields.js';
 import { describe, entry, LongList } from './rules.js';
 
@@ -25,9 +25,10 @@ const REPLACING = [
   ['replace_types', 'Replace those for the kinds of day in the file'],
   ['replace', 'Replace them all'],
 ];
+const UNCHOSEN = { choices: /** @type {Map<string, string>} */ (new Map()), typed: /** @type {string[]} */ ([]) };
 
 /**
- * Loads a preview, and again whenever the form changes.
+ * Loads a preview, and again whenever the form or the site changes.
  * A file's last preview stays after an error, because it may hold the field to correct.
  * @template T
  * @param {File | null} file
@@ -38,7 +39,7 @@ const REPLACING = [
 function usePreview(file, fields, load) {
   const { value, reload } = useLoad(
     file ? 'preview' : '',
-    [file, ...fields],
+    [file, state.site.revision, ...fields],
     async () =>
       file &&
       load(file).then(
@@ -71,8 +72,11 @@ const note = (id, heading, lines) =>
     <b>${heading}</b>${lines.map(line => html`<span class="words">${line}</span>`)}
   </div>`;
 
-/** @param {{ warnings: string[] }} preview */
-const warningsOf = ({ warnings }) => note('import-warnings', 'Please check', warnings.map(capital));
+/** @param {{ warnings: string[], side_effects: string[] }} preview */
+const warningsOf = ({ warnings, side_effects }) => [
+  note('side-effects', 'This also changes', side_effects),
+  note('import-warnings', 'Please check', warnings.map(capital)),
+];
 
 /**
  * @param {string} id
@@ -111,25 +115,6 @@ const unknownColumns = (columns, areIgnored, set) =>
     ${checkbox(columns.length > 1 ? 'Ignore these columns' : 'Ignore this column', areIgnored, set, { required: true })}
   </div>`;
 
-/**
- * Imports a spreadsheet, but asks first if it replaces all rules and some would be lost.
- * @param {Sheet} sheet
- */
-async function importOrAsk(sheet) {
-  const removed = sheet.replace === 'replace' ? (await previewRules(sheet)).removed_rules : [];
-  if (!removed.length) return importRules(sheet);
-  const rules = count(removed.length, 'rule');
-  openSheet(
-    `Remove ${rules}?`,
-    'This cannot be undone.',
-    () => html`<${Form} class="long" verb="Yes, remove ${rules} and import" submit=${() => importRules(sheet)}>
-      ${button(null, 'No, change nothing', closeSheet)}
-      ${ruleList('removed-rules', 'remove', removed)}
-    <//>`,
-  );
-  return false;
-}
-
 /** @param {{ schedule: Schedule }} props */
 function SheetForm({ schedule }) {
   const [{ file, weekdays, announce, replace, ignoresUnknown }, set] = useFields({
@@ -144,7 +129,7 @@ function SheetForm({ schedule }) {
     return { file, replace, days, ignoresUnknown, ...(announce !== DEFAULTS.announce && { announce }) };
   };
   const { preview, status, isRefused, reload } = usePreview(file, [days, announce, replace], async file => previewRules(sheetOf(file)));
-  return html`<${Form} class="long" verb="Import" submit=${() => (isRefused ? reload() : file && importOrAsk(sheetOf(file)))}>
+  return html`<${Form} class="long" verb="Import" submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importRules(sheetOf(file), revision))}>
     ${fileField('Spreadsheet (.xlsx or CSV)', SHEET_FILES, file => set({ file, ignoresUnknown: false }))}
     ${unknownColumns(preview?.unknown_columns ?? [], ignoresUnknown, ignoresUnknown => set({ ignoresUnknown }))}
     <small>A column of times is enough. Rows that name no days or no sound get these:</small>
@@ -192,12 +177,11 @@ const changedDays = (schedule, preview) => [
 
 /** @param {{ schedule: Schedule }} props */
 function CalendarForm({ schedule }) {
-  const unchosen = { choices: /** @type {Map<string, string>} */ (new Map()), typed: /** @type {string[]} */ ([]) };
   const [{ file, type, name, choices, typed }, set] = useFields({
     file: /** @type {File | null} */ (null),
     type: '',
     name: '',
-    ...unchosen,
+    ...UNCHOSEN,
   });
   const { preview, status, isRefused, reload } = usePreview(file, [type, name, choices], file =>
     previewCalendar({ file, type, name, choices }),
@@ -239,8 +223,8 @@ function CalendarForm({ schedule }) {
     </li>`;
   };
   return html`<${Form} class="long" verb="Import"
-    submit=${() => (isRefused ? reload() : file && importCalendar({ file, type, name, choices }))}>
-    ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...unchosen }))}
+    submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importCalendar({ file, type, name, choices }, revision))}>
+    ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...UNCHOSEN }))}
     ${select(
       'Unless you choose otherwise, its events become',
       type || lastType,

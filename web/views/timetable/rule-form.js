@@ -7,9 +7,9 @@
 import { roomsOn, stationName } from '../../model/stations.js';
 import { state } from '../../model/store.js';
 import { isSameName } from '../../model/text.js';
-import { addRule, changeRule, dayTypesOf, fieldsOf } from '../../model/timetable/schedule.js';
+import { addRule, changeRule, dayTypesOf, fieldsOf, readSchedule } from '../../model/timetable/schedule.js';
 import { ANY, capital, formatWhen, parseWhen, typeName } from '../../model/timetable/when.js';
-import { html } from '../../vendor.js';
+import { html, useState } from '../../vendor.js';
 import { checkbox, input, select, useFields } from '../fields.js';
 import { button } from '../parts.js';
 import { Form, openSheet } from '../sheet.js';
@@ -183,14 +183,19 @@ function placeFields({ kind, rooms, station }, set, initialRooms) {
  */
 export const roomName = room => state.site.rooms.find(({ speakers }) => speakers.some(({ id }) => id === room))?.name ?? room;
 
-/** @param {{ schedule: Schedule, initial: RuleFields, save: (fields: RuleFields) => unknown }} props */
-function RuleForm({ schedule, initial, save }) {
+/**
+ * `revision` and `reload` are those of `Form`.
+ * @param {{ schedule: Schedule, initial: RuleFields, save: (fields: RuleFields, revision: number) => unknown, revision?: number,
+ *   reload?: () => unknown }} props
+ */
+function RuleForm({ schedule, initial, save, revision, reload }) {
   const [draft, set] = useFields(draftOf(schedule, initial));
   const { kind, text } = draft;
   const labels = { play: 'Music', volume: 'Volume', announce: capital(schedule.words.one) };
   // An end that was meant for the music must not carry over to a volume unnoticed.
   const choose = (/** @type {Kind} */ other) => other === kind || set({ kind: other, end: '' });
-  return html`<${Form} class="long" verb="Save" submit=${() => save(ruleOf(draft, initial.enabled))}>
+  const submit = (/** @type {number} */ revision) => save(ruleOf(draft, initial.enabled), revision);
+  return html`<${Form} class="long" verb="Save" ...${{ submit, revision, reload }}>
     ${chipGroup(
       'What',
       KINDS.map(other => chip(labels[other], kind === other, () => choose(other))),
@@ -247,12 +252,23 @@ export function openNewRule(schedule, original) {
   openSheet('New rule', '', () => html`<${RuleForm} schedule=${schedule} initial=${initial} save=${save} />`);
 }
 
+/** @param {{ schedule: Schedule, rule: Rule, inWords: (rule: Rule) => string }} props */
+function ExistingRule({ schedule, rule, inWords }) {
+  const [shown, setShown] = useState(rule);
+  const reload = async () => {
+    const present = (await readSchedule({ days: 1 })).byId.get(rule.id);
+    if (present) setShown(present);
+    return present && inWords(present);
+  };
+  /** @type {(fields: RuleFields, revision: number) => unknown} */
+  const save = (fields, revision) => changeRule(rule.id, fields, revision);
+  return html`<${RuleForm} initial=${shown} revision=${schedule.revision} ...${{ schedule, save, reload }} />`;
+}
+
 /**
  * @param {Schedule} schedule
  * @param {Rule} rule
+ * @param {(rule: Rule) => string} inWords Describes the rule if somebody else changes it meanwhile.
  */
-export function openRule(schedule, rule) {
-  const opened = ruleOf(draftOf(schedule, rule), rule.enabled);
-  const save = (/** @type {RuleFields} */ fields) => changeRule(rule.id, opened, fields);
-  openSheet('Edit the rule', '', () => html`<${RuleForm} schedule=${schedule} initial=${rule} save=${save} />`);
-}
+export const openRule = (schedule, rule, inWords) =>
+  openSheet('Edit the rule', '', () => html`<${ExistingRule} ...${{ schedule, rule, inWords }} />`);

@@ -37,18 +37,23 @@ function actionInWords({ announce, play, play_kind, shuffle, volume }) {
   return [verb, kind, play.replace(/\/$/, '')].filter(Boolean).join(' ');
 }
 
+/** @param {Rule} rule */
+function summaryOf(rule) {
+  const { start, rest, days } = whenInWords(rule.when);
+  return dotted(!rule.enabled && 'Disabled', `${start} ${rest}`.trim(), days, detailsOf(rule));
+}
+
 /**
  * @param {Schedule} schedule
  * @param {Rule} rule
  */
 export function openRuleMenu(schedule, rule) {
-  const { start, rest, days } = whenInWords(rule.when);
-  openSheet(nameOf(rule), dotted(`${start} ${rest}`.trim(), days, detailsOf(rule)), () => [
-    item('edit', 'Edit', () => openRule(schedule, rule)),
+  openSheet(nameOf(rule), summaryOf(rule), () => [
+    item('edit', 'Edit', () => openRule(schedule, rule, present => dotted(present.label, summaryOf(present)))),
     item('add', 'Copy to another time', () => openNewRule(schedule, rule)),
     item('play', rule.announce === null ? 'Try it now' : schedule.words.playNow, () => tryRule(rule)),
-    item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule)),
-    item('remove', 'Remove', () => removeRule(rule)),
+    item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule, schedule.revision)),
+    item('remove', 'Remove', () => removeRule(rule, schedule.revision)),
   ]);
 }
 

@@ -6,9 +6,9 @@ import { get } from '../../model/requests.js';
 import { notify, state } from '../../model/store.js';
 import { duration } from '../../model/text.js';
 import { deviceZone } from '../../model/timetable/dates.js';
-import { addSound, exportRules, removeSound, setZone } from '../../model/timetable/schedule.js';
+import { addSound, exportRules, readSchedule, removeSound, setZone } from '../../model/timetable/schedule.js';
 import { html, useState } from '../../vendor.js';
-import { select } from '../fields.js';
+import { select, useFields } from '../fields.js';
 import { useJson } from '../loading.js';
 import { fileButton, iconButton, words } from '../parts.js';
 import { Form, item, openSheet } from '../sheet.js';
@@ -18,13 +18,20 @@ import { openCalendarImport, openSheetImport } from './imports.js';
 
 /** @param {{ schedule: Schedule }} props */
 function ZoneForm({ schedule }) {
-  const [zone, choose] = useState(schedule.zone ?? deviceZone());
+  const [shown, setShown] = useState(schedule.zone);
+  const [{ zone }, set] = useFields({ zone: shown ?? deviceZone() });
+  const submit = (/** @type {number} */ revision) => zone === shown || setZone(zone, revision);
+  const reload = async () => {
+    const present = (await readSchedule({ days: 1 })).zone;
+    setShown(present);
+    return present;
+  };
   const zones = [...new Set([deviceZone(), ...Intl.supportedValuesOf('timeZone'), 'UTC'])];
-  return html`<${Form} verb="Save" submit=${() => zone === schedule.zone || setZone(zone)}>
+  return html`<${Form} verb="Save" submit=${submit} revision=${schedule.revision} reload=${reload}>
     ${select(
       'Time zone of the site',
       zone,
-      choose,
+      zone => set({ zone }),
       'zone',
       zones.map(name => [name, name.replaceAll('_', ' ')]),
     )}
@@ -48,8 +55,9 @@ function sendSound(file, replaced) {
 function Sounds({ schedule }) {
   /** @type {Sound[]} */
   const sounds = (useJson(get('schedule'), state.site.timetable?.revision).value ?? schedule).sounds;
+  const { revision } = state.site;
   const askToRemove = (/** @type {string} */ name) =>
-    openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name)));
+    openSheet(`Remove “${name}”?`, '', () => item('remove', 'Remove the sound', () => removeSound(name, revision)));
   return html`<div class="stack inset">
     <ul id="sounds">${sounds.map(
       ({ name, built_in, duration_ms }) => html`<li key=${name} class="line">

@@ -36,7 +36,7 @@ function useSchedule() {
   const key = state.site === EMPTY_SITE ? '' : 'schedule';
   const { value, error, reload } = useLoad(
     key,
-    [JSON.stringify([state.site.timetable, state.site.rooms.map(room => room.online)])],
+    [JSON.stringify([state.site.revision, state.site.timetable, state.site.rooms.map(room => room.online)])],
     readSchedule,
   );
   /** @type {Schedule | null} */

@@ -1,0 +1,326 @@
+//! Two phones on the pages of two rooms, which edit the same thing at once and then undo.
+
+use std::fs;
+
+use serde_json::{Value, json};
+use testkit::{Process, Studio, wait_until};
+
+use super::browser::Browser;
+use super::cafe::start_box;
+use super::timetable::{add, choose_file};
+
+/// Keeps messages on the screen, so that a slow machine still reaches their Undo buttons.
+const KEEP_MESSAGES: &str = "const later = setTimeout; window.setTimeout = (run, ms, ...more) => ms >= 8000 ? 0 : later(run, ms, ...more)";
+/// Begins the note of a form whose item has been changed.
+const CHANGED: &str = "Somebody else has just changed this to";
+
+/// The fields are dropped in this order.
+struct Cafe {
+    phones: [Browser; 2],
+    _rooms: [Process; 2],
+    studio: Studio,
+}
+
+/// A field of a form that two people fill in differently.
+struct Contest<'a> {
+    /// The page's address after `#/`.
+    view: &'a str,
+    /// The taps that open the form.
+    taps: &'a [&'a str],
+    field: &'a str,
+    typed: [&'a str; 2],
+    /// A route, and the JSON pointer to the value in its response.
+    stored: (&'a str, &'a str),
+}
+
+impl Cafe {
+    /// The library has the songs "a" to "d".
+    fn open() -> Cafe {
+        let studio = Studio::new();
+        fs::create_dir(studio.path("music")).unwrap();
+        for (song, hertz) in [("a", 330.0), ("b", 440.0), ("c", 550.0), ("d", 660.0)] {
+            studio.tone(&format!("music/{song}.wav"), 30_000, hertz);
+        }
+        let rooms = [("Counter", "--library music"), ("Terrace", "")]
+            .map(|(name, flags)| start_box(&studio, name, flags));
+        let phones = [0, 1].map(|room| Browser::open(&studio.dir, &rooms[room].page()));
+        for phone in &phones {
+            phone.wait("(await (await fetch('/api/v1/site')).json()).library.songs === 4");
+            phone.run(KEEP_MESSAGES);
+        }
+        Cafe {
+            phones,
+            _rooms: rooms,
+            studio,
+        }
+    }
+
+    /// Shows a view on both phones, and taps these controls.
+    fn both(&self, view: &str, taps: &[&str]) {
+        for phone in &self.phones {
+            show(phone, view, taps);
+        }
+    }
+
+    fn get(&self, route: &str) -> Value {
+        self.phones[0].wait(&format!("await (await fetch('/api/v1/{route}')).json()"))
+    }
+
+    /// Waits until the value at `pointer` in the response of `route` reads like `expected`.
+    #[track_caller]
+    fn stores(&self, (route, pointer): (&str, &str), expected: &str) {
+        wait_until(&format!("{route}{pointer} is {expected}"), || {
+            let text = self.get(route).pointer(pointer).map(Value::to_string);
+            text.is_some_and(|text| text.trim_matches('"').trim_end_matches(".0") == expected)
+        });
+    }
+
+    /// The second to save is shown the first one's value, and may then replace it. Only the later change can be undone.
+    fn hold(&self, contest: &Contest<'_>) {
+        let [first, second] = &self.phones;
+        let field = format!("dialog [name={}]", contest.field);
+        self.both(contest.view, contest.taps);
+        first.set(&field, contest.typed[0]);
+        second.set(&field, contest.typed[1]);
+        first.save();
+        second.tap("Save");
+        second.wait(&format!(
+            "$('dialog [role=alert]').textContent.startsWith({CHANGED:?})"
+        ));
+        let note = second.text("dialog [role=alert]");
+        assert!(note.contains(contest.typed[0]), "{note}");
+        second.wait(&format!("$({field:?}).value === {:?}", contest.typed[1]));
+        self.stores(contest.stored, contest.typed[0]);
+
+        second.save();
+        first.tap("Undo");
+        first.wait("$('.toast').textContent.startsWith('Cannot undo')");
+        self.stores(contest.stored, contest.typed[1]);
+        undo(second);
+        self.stores(contest.stored, contest.typed[0]);
+    }
+
+    #[track_caller]
+    fn has_playlist(&self, titles: &[&str]) {
+        for phone in &self.phones {
+            phone.shows(".songs b", titles);
+        }
+        let songs = self.get("playlists?name=Mix")["songs"].take();
+        let stored = songs.as_array().unwrap().iter().map(|song| &song["title"]);
+        assert_eq!(json!(Vec::from_iter(stored)), json!(titles));
+    }
+}
+
+/// Shows a view as it is after all changes so far, and taps these controls.
+fn show(phone: &Browser, view: &str, taps: &[&str]) {
+    phone.wait(
+        "(await import(new URL('model/store.js', $('script[type=module]').src))).state.site.revision \
+         === (await (await fetch('/api/v1/site')).json()).revision",
+    );
+    phone.run("location.hash = '#/rooms'");
+    phone.shows("main h1", &["Rooms"]);
+    phone.run(&format!("location.hash = '#/{view}'"));
+    for label in taps {
+        phone.tap(label);
+    }
+}
+
+#[track_caller]
+fn undo(phone: &Browser) {
+    phone.tap("Undo");
+    phone.wait("$('.toast').textContent.startsWith('Undid the change')");
+}
+
+/// Saves the open form, and answers the question, which must contain `words`.
+#[track_caller]
+fn answer(phone: &Browser, words: &str, label: &str) {
+    phone.click("dialog footer button");
+    phone.wait(&format!("$('#question').textContent.includes({words:?})"));
+    phone.tap(label);
+}
+
+#[test]
+fn setting_that_another_phone_has_changed_is_shown_before_it_is_replaced() {
+    let cafe = Cafe::open();
+    for (row, typed, pointer) in [
+        ("Name", ["Nord", "Süd"], "/name"),
+        ("Volume limit", ["70", "80"], "/max_volume_percent"),
+        (
+            "Guest networks",
+            ["10.88.0.0/24", "10.99.0.0/24"],
+            "/guest_networks/0",
+        ),
+    ] {
+        cafe.hold(&Contest {
+            view: "settings",
+            taps: &[row],
+            field: "value",
+            typed,
+            stored: ("site", pointer),
+        });
+    }
+    for (row, typed, pointer) in [
+        ("Delay", ["12", "34"], "/rooms/0/speakers/0/delay_ms"),
+        ("Name", ["Bar", "Kiosk"], "/rooms/0/name"),
+    ] {
+        cafe.hold(&Contest {
+            view: "settings",
+            taps: &["Counter", row],
+            field: "value",
+            typed,
+            stored: ("site", pointer),
+        });
+    }
+}
+
+#[test]
+fn rule_day_zone_or_radio_that_another_phone_has_changed_is_shown_before_it_is_replaced() {
+    let cafe = Cafe::open();
+    add(&cafe.studio, "daily 03:33", "--announce chime --label Post");
+    for line in [
+        "schedule day holiday 2099-03-02 --label Fair",
+        "radio add Jazz http://old.invalid/",
+    ] {
+        cafe.studio.run(line).exits(0);
+    }
+    for contest in [
+        Contest {
+            view: "timetable/rules",
+            taps: &["Post", "Edit"],
+            field: "label",
+            typed: ["Mail", "Parcels"],
+            stored: ("schedule", "/rules/0/label"),
+        },
+        Contest {
+            view: "timetable/days",
+            taps: &["Fair", "Edit"],
+            field: "label",
+            typed: ["Book fair", "Market"],
+            stored: ("schedule", "/special_days/0/label"),
+        },
+        Contest {
+            view: "timetable/rules",
+            taps: &["Mail", "Close", "More for the timetable", "Time zone"],
+            field: "zone",
+            typed: ["America/Lima", "Asia/Tokyo"],
+            stored: ("schedule", "/zone"),
+        },
+        Contest {
+            view: "library/radios",
+            taps: &["Jazz", "Edit"],
+            field: "address",
+            typed: ["http://one.invalid/", "http://two.invalid/"],
+            stored: ("radios", "/radios/0/address"),
+        },
+    ] {
+        cafe.hold(&contest);
+    }
+    for phone in &cafe.phones {
+        phone.shows(".row small", &["http://one.invalid/"]);
+    }
+
+    // A menu that was opened before a change removes nothing.
+    let [first, second] = &cafe.phones;
+    cafe.both("timetable/rules", &["Mail"]);
+    first.tap("Disable");
+    first.wait("$('#rules .struck')");
+    second.tap("Remove");
+    second.wait("$('.toast').textContent.startsWith('Somebody else has just disabled')");
+    undo(first);
+    cafe.stores(("schedule", "/rules/0/enabled"), "true");
+}
+
+#[test]
+fn each_phone_removes_moves_and_puts_back_its_own_song_of_a_playlist() {
+    let cafe = Cafe::open();
+    let [first, second] = &cafe.phones;
+    first.wait("(await fetch('/api/v1/playlists/save', { method: 'POST', body: new Blob(['{\"name\": \"Mix\", \"folder\": \"\"}']) })).ok");
+    cafe.both("library/playlists/Mix", &[]);
+    first.tap("More for a");
+    second.tap("More for c");
+    first.tap("Remove from the playlist");
+    second.shows(".songs b", &["b", "c", "d"]);
+    second.tap("Remove from the playlist");
+    second.settle();
+    cafe.has_playlist(&["b", "d"]);
+    undo(first);
+    cafe.has_playlist(&["a", "b", "d"]);
+    undo(second);
+    cafe.has_playlist(&["a", "b", "c", "d"]);
+
+    first.tap("More for a");
+    second.tap("More for d");
+    first.tap("Remove from the playlist");
+    second.shows(".songs b", &["b", "c", "d"]);
+    second.tap("Move up");
+    second.settle();
+    cafe.has_playlist(&["b", "d", "c"]);
+    undo(second);
+    cafe.has_playlist(&["b", "c", "d"]);
+}
+
+#[test]
+fn edit_with_side_effects_asks_first_and_the_form_keeps_what_was_typed() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phones[0];
+    show(phone, "settings", &["Counter", "Name"]);
+    phone.set("dialog [name=value]", "terrace");
+    answer(phone, "become one room", "No, change nothing");
+    phone.wait("$('dialog [role=alert]') && $('dialog [name=value]').value === 'terrace'");
+    cafe.stores(("site", "/rooms/0/name"), "Counter");
+    phone.tap("Close");
+
+    let holiday = "schedule day holiday 2099-03-02 --label Founders";
+    cafe.studio.run(holiday).exits(0);
+    show(phone, "timetable/days", &["Add a special day"]);
+    phone.set("[name=from]", "2099-03-02");
+    phone.set("[name=type]", "normal");
+    answer(phone, "“Founders”", "Yes, go ahead");
+    cafe.stores(("schedule", "/special_days/0/type"), "normal");
+    undo(phone);
+    cafe.stores(("schedule", "/special_days/0/label"), "Founders");
+
+    add(
+        &cafe.studio,
+        "mon-fri 03:33",
+        "--announce bell --label Assembly",
+    );
+    let import = ["More for the timetable", "Import rules from a spreadsheet"];
+    show(phone, "timetable/rules", &["Assembly", "Disable"]);
+    phone.wait("$('#rules .struck')");
+    show(phone, "timetable/rules", &import);
+    choose_file(
+        &cafe.studio,
+        phone,
+        "bells.csv",
+        "start,label\n03:33,Assembly\n",
+    );
+    let sentence = phone.text("#side-effects span");
+    assert!(sentence.contains("enabled again: “Assembly”"), "{sentence}");
+    answer(phone, &sentence, "Yes, go ahead");
+    cafe.stores(("schedule", "/rules/0/enabled"), "true");
+}
+
+#[test]
+fn alarm_is_shown_above_an_open_form() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phones[0];
+    show(phone, "timetable/rules", &["Add a rule"]);
+    cafe.phones[1].wait("(await fetch('/api/v1/alarm', { method: 'POST' })).ok");
+    phone.tap("End the alarm");
+    phone.tap("Yes, end the alarm");
+    phone.wait("!$('#alarm')");
+}
+
+#[test]
+fn double_tap_sends_one_command() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phones[0];
+    phone.wait("(await fetch('/api/v1/playlists/save', { method: 'POST', body: new Blob(['{\"name\": \"Mix\", \"folder\": \"\"}']) })).ok");
+    show(phone, "library/playlists/Mix", &[]);
+    phone.wait("$('#play') && ($('#play').click(), $('#play').click(), true)");
+    phone.shows("#mini b", &["a"]);
+    phone.settle();
+    let sent = "return performance.getEntriesByType('resource').filter(({ name }) => name.endsWith('/enqueue')).length";
+    assert_eq!(phone.run(sent), 1);
+}

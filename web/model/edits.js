@@ -1,0 +1,56 @@
+// Edits of what the site saves: settings, playlists, radios and the timetable.
+//
+// The node decides. An edit carries the revision that the user saw, and the node refuses it if it would overwrite a later change. The
+// response names the change, and Undo asks the node to take back just that one.
+
+/** @import { ApiRequest, EditRoute } from './request-types.js' */
+
+import { command } from './commands.js';
+import { call } from './node.js';
+import { sendAsking } from './questions.js';
+import { guarded, post, withId } from './requests.js';
+import { notify } from './store.js';
+
+/**
+ * Sends the edit of a form. It throws, so that the form can show the error beside what was typed.
+ * @template {EditRoute} R
+ * @param {ApiRequest<R>} request
+ * @param {number} [revision]
+ */
+export const sendEdit = (request, revision) => sendAsking(withId(guarded(request, revision)), call);
+
+/**
+ * Sends the edit of a form, and confirms it.
+ * @param {ApiRequest<EditRoute>} request
+ * @param {string} message
+ * @param {number} [revision]
+ */
+export const submit = async (request, message, revision) => confirmChange(message, await sendEdit(request, revision));
+
+/**
+ * Sends the edit of a button, and confirms it or shows the error. Resolves to whether it succeeded.
+ * @param {ApiRequest<EditRoute>} request
+ * @param {string} message
+ * @param {number} [revision]
+ */
+export async function press(request, message, revision) {
+  const response = await command(guarded(request, revision), { lane: 'edits' });
+  return response !== null && confirmChange(message, response);
+}
+
+/**
+ * Confirms a change, with the node's warnings and an Undo button.
+ * @param {string} message
+ * @param {{ warnings?: string[], change?: string | null }} response
+ */
+export function confirmChange(message, { warnings = [], change }) {
+  const sentences = [message, ...warnings.map(warning => warning.charAt(0).toUpperCase() + warning.slice(1).replace(/\.$/, ''))];
+  notify(warnings.length ? `${sentences.join('. ')}.` : message, change ? { label: 'Undo', run: () => undo(change) } : undefined);
+  return true;
+}
+
+/** @param {string} change */
+async function undo(change) {
+  const response = await command(post('site/undo', { change }), { lane: 'edits' });
+  if (response) notify(`Undid the change that ${response.undone}`);
+}
