@@ -269,8 +269,32 @@ impl Waiting {
             }
             // The leader's answer can arrive before its queue does.
             Step::AwaitPlay(command) if !is_shown(command) => Progress::Opening,
-            Step::AwaitPlay(_) => opening(chosen, queue),
+            Step::AwaitPlay(_) => {
+                let progress = opening(chosen, queue);
+                if matches!(progress, Progress::Done) {
+                    self.keep_interrupted_radio(member, now);
+                }
+                progress
+            }
         })
+    }
+
+    /// Moves a radio that the new songs have interrupted behind them, so that it returns. Another radio takes its place for good.
+    fn keep_interrupted_radio(&self, member: &mut Member, now: Instant) {
+        let Some((radio, None)) = self.interrupted else {
+            return;
+        };
+        let queue = member.engine.node().plan().queue();
+        let last = self.result.ids.iter().rev().find_map(|id| queue.get(*id));
+        let Some(last) = last.filter(|last| !last.is_radio()) else {
+            return;
+        };
+        let change = Change::Move {
+            song: radio.into(),
+            before: queue.after(last.id).map(|next| next.id.into()),
+        };
+        let number = member.command_number();
+        member.engine.handle_command(number, change, now);
     }
 
     /// Takes the result of an undo from the queue, once that shows it.

@@ -1,8 +1,8 @@
-//! Tests that an address is opened before its request changes the queue.
+//! Tests that an address is opened before its request changes the queue, and that an interrupted radio returns.
 
 use super::super::disk::DEAD_RADIO;
-use super::super::looped;
-use super::{JAZZ, on_air};
+use super::super::{flags, looped};
+use super::{JAZZ, on_air, rooms};
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::request::Stop;
 use lanradio_wire::command::Change;
@@ -86,4 +86,36 @@ fn slow_address_undoes_neither_a_pause_nor_a_stop() {
         world.run(5.0);
         assert_eq!(world[hall].songs(), ["a"]);
     }
+}
+
+#[test]
+fn interrupted_radio_returns_after_the_songs_and_before_those_that_waited() {
+    for is_sent in [false, true] {
+        let (mut world, hall, bar) = rooms(4);
+        if is_sent {
+            world.send("kitchen", &[JAZZ], &flags());
+        } else {
+            world.enqueue(bar, address(JAZZ, When::Now)).unwrap();
+        }
+        world.run(5.0);
+        world.pick(bar, &["z"], When::End);
+        world.pick(bar, &["x", "y"], When::Now);
+        world.run(20.0);
+        assert_eq!(world[hall].songs(), [JAZZ, "x", "y", JAZZ], "{is_sent}");
+    }
+}
+
+#[test]
+fn radio_does_not_keep_the_radio_that_it_interrupts() {
+    let (mut world, hall, bar) = rooms(4);
+    world.enqueue(bar, address(JAZZ, When::Now)).unwrap();
+    world.run(5.0);
+    let news = Enqueue {
+        number: 2,
+        ..address("http://radio.example.com/news", When::Now)
+    };
+    world.enqueue(bar, news).unwrap();
+    world.run(5.0);
+    let queue = world.queue(hall);
+    assert!(queue["total"] == 2 && queue["waiting"] == 0, "{queue}");
 }
