@@ -17,6 +17,7 @@ pub mod http;
 pub mod json_list;
 pub mod local_networks;
 pub(crate) mod page_url;
+pub(crate) mod plain;
 pub mod remotes;
 pub mod request;
 pub mod role;

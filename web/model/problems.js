@@ -19,8 +19,6 @@ const OF_TIMETABLE = [
   'rule_unheard',
   'alarm_held',
 ];
-/** The part of a remedy that names a command, or sends the reader to the web page. */
-const COMMAND = /( [io]n the web page('s settings)?,? or|, probably)? with lanradio [^,;.]*|[;.] lanradio library shows the paths/gi;
 
 /** @param {Problem} problem */
 export const isUrgent = ({ level }) => level === 'urgent';
@@ -37,12 +35,6 @@ export function tabOf(problem) {
   const onCards = [...state.site.rooms.flatMap(problemsOfRoom), ...usedStations().flatMap(({ name }) => problemsOfStation(name))];
   return onCards.includes(problem) ? null : 'rooms';
 }
-
-/**
- * A remedy as it reads beside its button. The nodes word it for a terminal too.
- * @param {string} remedy
- */
-export const withoutCommand = remedy => remedy.replace(COMMAND, '');
 
 /** @param {Room} room */
 export const problemsOfRoom = room => state.site.problems.filter(problem => problem.room === room.name);

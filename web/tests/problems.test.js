@@ -1,11 +1,11 @@
-// The levels of problems, their places and their remedies.
+// The levels of problems, and their places.
 
 /** @import { Problem } from '../model/types.js' */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { isUrgent, tabOf, withoutCommand } from '../model/problems.js';
+import { isUrgent, tabOf } from '../model/problems.js';
 import { partial, room, show } from './support/site.js';
 
 /** @type {(code: Problem['code'], fields?: Partial<Problem>) => Problem} */
@@ -26,15 +26,4 @@ test('every note has a place', () => {
   ];
   show({ problems, rooms: [room('Bar')] });
   assert.deepEqual(problems.map(tabOf), ['library', 'timetable', 'settings', null, 'rooms']);
-});
-
-test('a remedy beside a button names no command', () => {
-  for (const [remedy, expected] of [
-    ["Remove it in the web page's settings or with lanradio rooms remove 1a2b.", 'Remove it.'],
-    ['Set the time on the web page or with lanradio schedule time, or use NTP.', 'Set the time, or use NTP.'],
-    ['Install ffmpeg; lanradio library shows the paths.', 'Install ffmpeg.'],
-    ['Update lanradio, or choose another with lanradio schedule zone.', 'Update lanradio, or choose another.'],
-  ]) {
-    assert.equal(withoutCommand(remedy), expected);
-  }
 });

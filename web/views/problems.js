@@ -3,7 +3,7 @@
 /** @import { Problem, Room } from '../model/types.js' */
 
 import { chooseStation } from '../model/events.js';
-import { dismissListener, isLostListener, isUrgent, tabOf, withoutCommand } from '../model/problems.js';
+import { dismissListener, isLostListener, isUrgent, tabOf } from '../model/problems.js';
 import { makeAudible, offlineSpeakers } from '../model/rooms.js';
 import { go, linkTo } from '../model/route.js';
 import { isGuest, isStaff, state } from '../model/store.js';
@@ -71,9 +71,6 @@ function action(problem) {
   return room && isLostListener(problem) && button(null, 'Dismiss', () => dismissListener(room), { 'aria-label': `Dismiss ${room}` });
 }
 
-/** @param {Problem} problem */
-const remedyOf = problem => (action(problem) ? withoutCommand(problem.remedy) : problem.remedy);
-
 /**
  * The link to the settings of an offline room, where a new computer can take its place.
  * @param {Problem} problem
@@ -93,7 +90,7 @@ function details(problem) {
   const isToday = start.toDateString() === new Date().toDateString();
   const when = start.toLocaleString('en-GB', { dateStyle: isToday ? undefined : 'medium', timeStyle: 'short' });
   return html`<li class="words">
-    <b>${text}</b>${isStaff() && html`<span>${remedyOf(problem)}</span>`}
+    <b>${text}</b>${isStaff() && html`<span>${problem.plain_remedy}</span>`}
     <small>${!isUrgent(problem) && html`<mark>Note</mark>`}Since ${when}</small>
     ${isStaff() && [replaceLink(problem), action(problem)]}
   </li>`;
@@ -117,7 +114,7 @@ export function problemBanner() {
   const urgent = shownProblems().filter(isUrgent);
   const label = urgent.length > MOST_SHOWN ? `All ${count(urgent.length, 'problem')}` : 'Details';
   const line = (/** @type {Problem} */ problem) =>
-    html`<li><p><b>${problem.text}</b> ${isStaff() && urgent.length === 1 && remedyOf(problem)}</p>${shortcut(problem)}</li>`;
+    html`<li><p><b>${problem.text}</b> ${isStaff() && urgent.length === 1 && problem.plain_remedy}</p>${shortcut(problem)}</li>`;
   // Screen readers announce only changes within a region that is already there.
   return html`<div role="status">${
     urgent.length > 0 &&

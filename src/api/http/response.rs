@@ -12,6 +12,7 @@ use tokio::task::yield_now;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
+use crate::api::plain::without_commands;
 use lanradio_core::site::Refusal;
 
 pub(crate) const BLOCKS: &str = "application/octet-stream";
@@ -35,6 +36,20 @@ pub(crate) struct ErrorBody<'a> {
     /// For `needs_confirmation`: a sentence for each thing that the request would change without naming it.
     #[serde(skip_serializing_if = "Option::is_none")]
     side_effects: Option<&'a [String]>,
+    /// If `error` names a command or a flag: the sentence without it, for a reader who has no terminal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    plain: Option<String>,
+}
+
+impl<'a> ErrorBody<'a> {
+    fn new(code: ErrorCode, why: &'a str) -> ErrorBody<'a> {
+        ErrorBody {
+            error: why,
+            code,
+            side_effects: None,
+            plain: without_commands(why).filter(|plain| !plain.is_empty()),
+        }
+    }
 }
 
 impl IntoResponse for RequestError {
@@ -43,10 +58,10 @@ impl IntoResponse for RequestError {
             RequestError::Site(Refusal::SideEffects(sentences)) => Some(&sentences[..]),
             _ => None,
         };
+        let why = self.to_string();
         let body = ErrorBody {
-            error: &self.to_string(),
-            code: self.code(),
             side_effects,
+            ..ErrorBody::new(self.code(), &why)
         };
         (status_of(body.code), json(&body)).into_response()
     }
@@ -63,12 +78,7 @@ fn status_of(code: ErrorCode) -> StatusCode {
 
 /// The body of an error response.
 pub(crate) fn error_json(code: ErrorCode, why: &str) -> String {
-    serde_json::to_string(&ErrorBody {
-        error: why,
-        code,
-        side_effects: None,
-    })
-    .unwrap_or_default()
+    serde_json::to_string(&ErrorBody::new(code, why)).unwrap_or_default()
 }
 
 pub(crate) fn content(kind: &'static str, body: impl Into<Body>) -> Response {

@@ -6,11 +6,15 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::api::endpoint::UNNAMED;
+use crate::api::plain::without_commands;
 use lanradio_sys::clock::local_time;
 use lanradio_sys::terminal::sanitize;
 
 /// The most names in one sentence.
 const MAX_LISTED: usize = 12;
+/// The plain remedy of a problem that only a command can solve.
+const NEEDS_TERMINAL: &str =
+    "this cannot be solved on the web page; tell whoever looks after the computers";
 
 /// Something that is wrong in the site.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +38,9 @@ pub struct Problem {
     pub text: String,
     /// What to do about it, as a sentence.
     pub remedy: String,
+    /// The remedy without commands and flags, for a reader who has no terminal.
+    #[serde(default)]
+    pub plain_remedy: String,
 }
 
 /// How much a problem matters.
@@ -155,6 +162,11 @@ impl Problem {
         } else {
             capitalised(&condition.text)
         };
+        let plain = without_commands(&condition.remedy);
+        let plain_remedy = match plain.as_deref() {
+            Some("") => NEEDS_TERMINAL,
+            plain => plain.unwrap_or(&condition.remedy),
+        };
         Problem {
             code: condition.code,
             level: condition.level,
@@ -164,6 +176,7 @@ impl Problem {
             since,
             text: text + ".",
             remedy: capitalised(&condition.remedy) + ".",
+            plain_remedy: capitalised(plain_remedy) + ".",
         }
     }
 
@@ -371,6 +384,24 @@ mod tests {
         assert_eq!(
             sentences("the disk is full"),
             "The disk is full. Plug it in."
+        );
+    }
+
+    #[test]
+    fn plain_remedy_names_no_command_and_is_never_empty() {
+        let problem = |remedy| {
+            Problem::new(
+                &Condition::new(Code::NoSignal, "", remedy),
+                Timestamp::UNIX_EPOCH,
+            )
+        };
+        let both = problem("check its network, or run lanradio doctor there");
+        assert_eq!(both.plain_remedy, "Check its network.");
+        assert!(both.in_words().contains("lanradio doctor"));
+        assert!(
+            problem("run lanradio stop")
+                .plain_remedy
+                .starts_with("This cannot be solved")
         );
     }
 

@@ -87,7 +87,7 @@ pub enum Failure {
     Protected,
 }
 
-const CHECK: &str = "check that it plays in another program, and update ffmpeg if it does";
+const CHECK: &str = "check that it plays in another program, and save it there as MP3 or FLAC";
 
 impl OpenError {
     /// The error for an input that our decoders refused with `refusal`, and on which ffmpeg then failed.
