@@ -199,3 +199,40 @@ fn a_room_is_turned_down_before_its_first_song() {
     let told = listener.wait_event("volume");
     assert!(told["percent"] == 20 && told["muted"] == true, "{told}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn cut_off_upload_is_reported_and_listed_with_its_real_length() {
+    let studio = Studio::new();
+    let _listener = listener_with(&studio, " --resident");
+    let at = api(&studio);
+    for (route, hz) in [("songs", 440.0), ("library/uploads/add", 550.0)] {
+        let whole = song(hz);
+        let request = format!("POST /api/v1/{route}?name=cut.wav");
+        let (status, lines) = send(at, &request, &whole[..whole.len() / 3]);
+        assert_eq!(status, 200, "{lines:?}");
+        let damage = &lines.last().unwrap()["damage"];
+        let length = damage["duration_ms"].as_u64().unwrap();
+        assert!((9_980..=10_040).contains(&length), "{damage}");
+        assert!(
+            damage["text"]
+                .as_str()
+                .unwrap()
+                .starts_with("cut.wav: has only 10.0 s of the 30.0 s"),
+            "{damage}"
+        );
+    }
+    let (_, lines) = send(
+        at,
+        "POST /api/v1/library/uploads/add?name=whole.wav",
+        &song(660.0),
+    );
+    assert!(
+        lines[0]["done"] == true && lines[0]["damage"].is_null(),
+        "{lines:?}"
+    );
+    let (_, lines) = send(at, "GET /api/v1/library/uploads", b"");
+    let songs = lines[0]["songs"].as_array().unwrap().iter();
+    let lengths = Vec::from_iter(songs.map(|song| song["duration_ms"].as_u64()));
+    assert_eq!(lengths, [10_000, 10_000, 30_000].map(Some));
+}

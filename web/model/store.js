@@ -10,7 +10,8 @@ import { recall, recallJson, remember } from './browser.js';
  * @typedef {'queue' | 'otherQueue' | 'site'} Topic
  * @typedef {{ route: CommandRoute, path: string, body: object, topic: Topic, lane: string, apply: (shown: any) => boolean,
  *   isSent: boolean, answeredAt: number | null }} Change A command whose effect the node has not reported yet.
- * @typedef {{ id: string, file: File, title: string, isQueued: boolean, stage: 'waiting' | 'sending' | 'added' | 'done' | 'failed',
+ * @typedef {{ id: string, file: File, title: string, isQueued: boolean,
+ *   stage: 'waiting' | 'sending' | 'added' | 'done' | 'damaged' | 'failed',
  *   note: string, share: number | null, request?: XMLHttpRequest }} Upload Unless `isQueued`, it only joins the library.
  * @typedef {{ station: string, room: string }} Chosen The page shows the station of the room with this id. `station` counts while
  *   there is no such room, and is empty for the unnamed one.

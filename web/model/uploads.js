@@ -95,11 +95,18 @@ async function sendNext() {
  * @param {number} [status] Given once the response is complete.
  */
 function readResponse(upload, text, status) {
-  const { id, title, duration_ms: length, safe_on: others, warning, error, code } = merged(text);
-  if (!upload.isQueued && status === 200 && !error) return change(upload, { stage: 'done', note: 'in the library' });
+  const { id, title, duration_ms, safe_on: others, warning, damage, error, plain, code } = merged(text);
+  const isStored = !upload.isQueued && status === 200;
   if (error || (status && !id))
-    return change(upload, { stage: 'failed', note: refusalText(code, error ?? `The upload was rejected (HTTP ${status}).`) });
+    return change(upload, { stage: 'failed', note: refusalText(code, plain ?? error ?? `The upload was rejected (HTTP ${status}).`) });
+  if (damage && status) {
+    const note = t('This file is damaged. Only {length} of it can be played.', { length: duration(damage.duration_ms ?? 0) });
+    return change(upload, { stage: 'damaged', title, note: damage.duration_ms ? note : refusalText('upload_refused', damage.text) });
+  }
+  if (isStored) return change(upload, { stage: 'done', note: 'in the library' });
   if (!id || !upload.isQueued) return;
+  // Until the song has been decoded, its length is only what the file states.
+  const length = status ? duration_ms : null;
   const copies = others === 1 ? 'copied to one other computer' : `copied to ${others} other computers`;
   const safety = others === undefined ? 'copying to other computers…' : others ? copies : 'not copied to another computer yet';
   change(upload, {

@@ -6,6 +6,7 @@ import { t } from '../model/language.js';
 import { state } from '../model/store.js';
 import { addFiles, dismiss, retry } from '../model/uploads.js';
 import { html } from '../vendor.js';
+import { icon } from './icons.js';
 import { fileButton, iconButton } from './parts.js';
 
 const AUDIO =
@@ -27,7 +28,10 @@ function uploadRow(upload) {
   // Screen readers should not announce every per cent.
   return html`<li key=${id}>
     <div class="words">
-      <b>${title}</b><small aria-live=${stage === 'sending' ? 'off' : 'polite'}>${note}</small>
+      <b>${title}</b>
+      <div aria-live=${stage === 'sending' ? 'off' : 'polite'}>
+        ${stage === 'failed' || stage === 'damaged' ? html`<p class="problem">${icon('alarm')}${note}</p>` : html`<small>${note}</small>`}
+      </div>
       ${stage === 'sending' && html`<span class="bar ${share === null ? 'pending' : ''}" style=${{ '--share': String(share ?? 1) }} />`}
     </div>
     ${stage === 'failed' && iconButton('repeat', `${t('Try again')}: ${title}`, () => retry(upload))}

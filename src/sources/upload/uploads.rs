@@ -103,6 +103,9 @@ pub enum Progress {
     Safe {
         /// How many other nodes hold all of it, and can play it if this one drops out.
         safe_on: usize,
+        /// Present if the file is damaged.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        damage: Option<Damage>,
     },
     /// The last line for a song that staff have uploaded to a resident.
     Stored {
@@ -112,12 +115,25 @@ pub enum Progress {
         lasting: bool,
         /// Why it is not, and the remedy.
         warning: Option<String>,
+        /// Present if the file is damaged.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        damage: Option<Damage>,
     },
     /// It will not play.
     Failed {
         /// The reason and the remedy.
         error: String,
     },
+}
+
+/// The damage that was found while a song was decoded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "UploadDamage"))]
+pub struct Damage {
+    /// What is wrong, and the remedy.
+    pub text: String,
+    /// The length of the sound that plays, if all of it has been decoded.
+    pub duration_ms: Option<u64>,
 }
 
 /// Sends lines to an uploader, who may have gone. The response ends when this is dropped.

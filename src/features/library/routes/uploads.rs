@@ -1,6 +1,7 @@
 //! The routes with which staff manage the uploads that last. `docs/reference/library-api.md` describes them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, BodyDataStream};
@@ -15,6 +16,7 @@ use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
+use crate::api::fields::ms_of;
 use crate::api::http::arguments::{check_query, check_request, fields_of};
 use crate::api::http::body::{self, MAX_COMMAND_BYTES};
 use crate::api::http::client::RouteClient;
@@ -28,6 +30,7 @@ use crate::sources::encoder::open_item;
 use crate::sources::item::Item;
 use crate::sources::upload::receiving::{name_of, refuse};
 use crate::sources::upload::spool::Spool;
+use crate::sources::upload::uploads::Damage;
 use lanradio_catalog::{Record, SongId};
 
 const LIST: &str = "/api/v1/library/uploads";
@@ -106,6 +109,9 @@ struct KeptUpload {
     title: String,
     /// Its artist; may be empty.
     artist: String,
+    /// Present if the file has less sound than it states, because it is damaged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    damage: Option<Damage>,
 }
 
 #[derive(Deserialize)]
@@ -176,23 +182,31 @@ async fn accept(
     let (file, _permit) = client.spool(may_add, u64::MAX, headers, pieces).await?;
     let file = Arc::new(file);
     let id = SongId(file.digest());
-    let Record { title, artist, .. } = examine(Arc::clone(&file), name.clone()).await?;
+    let (Record { title, artist, .. }, damage) = examine(Arc::clone(&file), name.clone()).await?;
     lasting::add(library, file, name).await?;
     Ok(KeptUpload {
         done: true,
         id,
         title,
         artist,
+        damage,
     })
 }
 
-/// Reads a file's tags, and refuses it unless it can be played.
-async fn examine(file: Arc<Spool>, name: String) -> HttpResult<Record> {
+/// Reads a file's tags, and refuses it unless it can be played. One that ends early is accepted with its damage.
+async fn examine(file: Arc<Spool>, name: String) -> HttpResult<(Record, Option<Damage>)> {
     let read = move || {
         let item = Item::of_upload(file.path());
-        let record = open_item(&item).and_then(|_| {
-            scan::record_of(&item, &library_path(&name))
-                .ok_or_else(|| "cannot read the file; send it again".to_owned())
+        let record = open_item(&item).and_then(|source| {
+            let record = scan::record_of(&item, &library_path(&name));
+            let record = record.ok_or("cannot read the file; send it again")?;
+            let duration_ms = ms_of(record.frames);
+            let damage = scan::damage_of(source, Duration::from_millis(duration_ms));
+            let damage = damage.map(|why| Damage {
+                text: format!("{name}: {why}"),
+                duration_ms: Some(duration_ms),
+            });
+            Ok((record, damage))
         });
         record.map_err(|why| RequestError::new(ErrorCode::UploadRefused, format!("{name}: {why}")))
     };

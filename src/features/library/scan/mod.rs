@@ -4,6 +4,7 @@
 //! of the files (`stamp`). If that hash has changed, a pass finds the songs (`walk`), and reads the tags of the new ones (`reading`)
 //! and the playlist files (`playlists`).
 
+mod length;
 mod pass;
 mod playlists;
 mod pulse;
@@ -25,6 +26,7 @@ use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system::trim_heap;
 use lanradio_sys::thread;
+pub(crate) use length::damage_of;
 use pass::{Memory, Outcome, Pass};
 pub(crate) use pulse::Pulse;
 pub use reading::{artwork_of, record_of};

@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
+use super::length;
 use crate::features::library::omissions::Reason;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::origin::Origins;
@@ -128,7 +129,7 @@ pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
     }
 }
 
-/// Completes a record with its file's tags. For a part, the cue sheet overrules them.
+/// Completes a record with its file's tags. For a part, the cue sheet overrules them. It blocks to check the length of an upload.
 pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Record {
     let tags = &summary.tags;
     let text = |tag: &Option<String>| tag.clone().unwrap_or_default();
@@ -150,6 +151,9 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
     record.disc = number(tags.disc);
     record.has_embedded_artwork = tags.cover.is_some();
     let mut length = summary.length;
+    if item.is_upload {
+        length = length.map(|stated| length::of_upload(&item.path, stated));
+    }
     match &item.part {
         None => record.track = number(tags.track),
         Some(part) => {

@@ -409,6 +409,8 @@ impl MusicSource {
             // Only the command's own files affect its exit code.
             self.playable = self.playable.saturating_sub(usize::from(!is_pick));
             self.skipped += usize::from(!is_pick);
+        } else if let Some((song, _)) = active.current {
+            self.uploads.handle_damage(song, &text);
         }
         member.warn(text);
     }

@@ -16,7 +16,7 @@ use crate::features::station::member::Member;
 use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::upload::spool::{MAX_SPOOL_BYTES, MAX_SPOOLS, Spool};
-use crate::sources::upload::uploads::{Accepted, Kind, Progress, Reply, Upload};
+use crate::sources::upload::uploads::{Accepted, Damage, Kind, Progress, Reply, Upload};
 use lanradio_catalog::SongId;
 use lanradio_core::station::queue::{EntryId, Intent, Place, SharedEntry, SourceId, Turn};
 use lanradio_core::station::supplier::NewSong;
@@ -34,7 +34,7 @@ const COPY_TIMEOUT: Duration = Duration::from_secs(30);
 const STANDBY_DISCOVERY: Duration = Duration::from_millis(1_500);
 
 const NO_SPACE: &str = "too many uploaded songs are waiting on this computer; remove some from the queue, or upload to another computer";
-const NOT_QUEUED: &str = "the station did not accept the song; see lanradio status";
+const NOT_QUEUED: &str = "the station did not accept the song; try again";
 
 /// The uploads that this node holds.
 #[derive(Default)]
@@ -53,6 +53,8 @@ struct Uploaded {
     waiting: Option<(Reply, Stage)>,
     /// Whether encoding has begun.
     has_begun: bool,
+    /// What its encoder has found wrong with the file.
+    damage: Option<String>,
 }
 
 /// What an uploader is waiting for.
@@ -117,6 +119,13 @@ impl Uploads {
     pub(super) fn handle_begun(&mut self, song: EntryId) {
         for upload in self.songs.iter_mut().filter(|upload| upload.id == song) {
             upload.has_begun = true;
+        }
+    }
+
+    /// Records for its uploader that only a part of a song can be played.
+    pub(super) fn handle_damage(&mut self, song: EntryId, why: &str) {
+        for upload in self.songs.iter_mut().filter(|upload| upload.id == song) {
+            upload.damage = Some(why.into());
         }
     }
 
@@ -219,6 +228,7 @@ impl Uploads {
             file,
             waiting: Some((reply, Stage::Queueing { since: now })),
             has_begun: false,
+            damage: None,
         });
     }
 
@@ -318,7 +328,14 @@ impl Uploaded {
             }
         };
         if is_done_waiting {
-            reply.send(Progress::Safe { safe_on: holders });
+            let damage = self.damage.take().map(|text| Damage {
+                text,
+                duration_ms: entry.frames().map(ms_of),
+            });
+            reply.send(Progress::Safe {
+                safe_on: holders,
+                damage,
+            });
             self.waiting = None;
         }
     }

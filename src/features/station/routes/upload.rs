@@ -145,8 +145,9 @@ async fn relay(
     };
     while let Some(line) = from_node.recv().await {
         reply.send(match (line, &kept) {
-            (Progress::Safe { safe_on }, Some(kept)) => Progress::Stored {
+            (Progress::Safe { safe_on, damage }, Some(kept)) => Progress::Stored {
                 safe_on,
+                damage,
                 lasting: kept.is_ok(),
                 warning: kept
                     .as_ref()

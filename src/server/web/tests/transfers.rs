@@ -89,7 +89,10 @@ fn upload_reaches_the_node_whole_and_progress_is_reported_line_by_line() {
                 Place::Queue(queue::Place::Before(EntryId(id.0)))
             );
             upload.reply.send(song.clone());
-            upload.reply.send(Progress::Safe { safe_on: 2 });
+            upload.reply.send(Progress::Safe {
+                safe_on: 2,
+                damage: None,
+            });
         }
         accept(call);
     });
