@@ -12,13 +12,14 @@ use super::songs::{Song, SongState, Songs};
 use super::view::NodeView;
 use crate::api::fields::ms_of;
 use crate::api::json_list::JsonList;
-use crate::features::station::news::Queue;
+use crate::features::station::news::{Endless, Queue};
 use crate::reporting::monitor::status::{Reason, SongSummary, Unavailable};
 use lanradio_catalog::Catalog;
 use lanradio_core::station::Node;
 use lanradio_core::station::plan::{self, OnAir};
 use lanradio_core::station::queue::{self, Entry, EntryId, SharedEntry, Turn};
 use lanradio_sys::terminal::sanitize;
+use lanradio_wire::command::Repeat;
 use lanradio_wire::control::{MAX_TEXT_BYTES, State};
 use lanradio_wire::directory::song::{self, Current, MAX_SONG_MS};
 use lanradio_wire::{TrackId, clip};
@@ -66,6 +67,8 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
         position_ms: node.current_song().map(|(_, frames)| ms_of(frames)),
         seeking_to_ms: node.seek_target().map(ms_of),
         paused: plan.queue().is_paused() && !plan.timeline.is_live(),
+        starting: is_starting(node),
+        held_by: held_by(node),
         repeat: plan.queue().repeat(),
         last_lap: plan.queue().is_last_lap(),
         announcements: announcements(node).count(),
@@ -73,6 +76,28 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
         can_undo,
         extent: None,
         at: view.now,
+    }
+}
+
+/// Whether the current song has been chosen, but its sound has not arrived.
+pub(crate) fn is_starting(node: &Node) -> bool {
+    let queue = node.plan().queue();
+    let current = node.current_song().and_then(|(what, _)| what.song());
+    !queue.is_paused() && queue.cued().is_some_and(|(cued, _)| Some(cued) == current)
+}
+
+/// The sound on air, if it never gives way to the next song. The fallback always does.
+fn held_by(node: &Node) -> Option<Endless> {
+    let queue = node.plan().queue();
+    let song = match node.current_song()?.0 {
+        OnAir::Song(id) => queue.get(id).filter(|song| song.turn != Turn::Fallback)?,
+        OnAir::Live => return Some(Endless::Live),
+        OnAir::Silence => return None,
+    };
+    if song.is_radio() {
+        Some(Endless::Radio)
+    } else {
+        (queue.repeat() == Repeat::One).then_some(Endless::Repeat)
     }
 }
 
@@ -105,7 +130,7 @@ pub(crate) fn current(node: &Node, artwork: &ArtworkIndex) -> Current {
     song.map_or(Current::Nothing, |song| {
         Current::Song(song::Song {
             position_ms: ms(frames),
-            is_advancing: is_playing && !is_paused,
+            is_advancing: is_playing && !is_paused && !is_starting(node),
             ..song
         })
     })

@@ -34,6 +34,12 @@ pub struct Queue {
     pub seeking_to_ms: Option<u64>,
     /// Whether the music is paused.
     pub paused: bool,
+    /// True while the current song does not sound yet, because its file or address is being opened. Otherwise it is left out.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub starting: bool,
+    /// What keeps the next song waiting until somebody skips. It is left out if the current song ends by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub held_by: Option<Endless>,
     /// The repeat mode.
     #[serde(with = "RepeatName")]
     pub repeat: Repeat,
@@ -53,6 +59,19 @@ pub struct Queue {
     /// When the snapshot was taken.
     #[serde(skip)]
     pub at: Instant,
+}
+
+/// Sound that does not end by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum Endless {
+    /// An internet radio.
+    Radio,
+    /// Live sound.
+    Live,
+    /// One song on repeat.
+    Repeat,
 }
 
 /// The size of a queue of which a response may list only a part.
@@ -120,7 +139,7 @@ fn node_from_text<'de, D: Deserializer<'de>>(from: D) -> Result<NodeId, D::Error
 impl Queue {
     /// The position in the current song, extrapolated to `now`.
     pub fn position_ms_at(&self, now: Instant) -> Option<u64> {
-        let since = if self.paused {
+        let since = if self.paused || self.starting {
             0
         } else {
             now.since(self.at).as_millis() as u64
@@ -274,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn position_advances_unless_paused() {
+    fn position_advances_unless_paused_or_starting() {
         let mut queue = Queue {
             position_ms: Some(500),
             ..Queue::default()
@@ -282,6 +301,9 @@ mod tests {
         let later = queue.at + Duration::from_secs(2);
         assert_eq!(queue.position_ms_at(later), Some(2_500));
         queue.paused = true;
+        assert_eq!(queue.position_ms_at(later), Some(500));
+        queue.paused = false;
+        queue.starting = true;
         assert_eq!(queue.position_ms_at(later), Some(500));
         queue.position_ms = None;
         assert_eq!(queue.position_ms_at(later), None);

@@ -254,22 +254,58 @@ fn station_whose_encoder_stalls_names_its_rooms() {
 
 #[test]
 #[ignore = "slow"]
-fn radio_that_does_not_answer_is_listed_for_a_while() {
-    let (mut world, [counter, _], _) = cafe();
-    world.send("laptop", &["a", "b"], &looped());
+fn radio_that_does_not_answer_is_listed_for_a_while_unless_other_music_plays_on() {
+    for has_music in [false, true] {
+        let (mut world, [counter, _], _) = cafe();
+        if has_music {
+            world.send("laptop", &["a", "b"], &looped());
+        }
+        world.run(5.0);
+        let enqueue = play_radio(&mut world, counter, DEAD_RADIO);
+        world.enqueue(counter, enqueue).unwrap_err();
+        world.run(3.0);
+        if !has_music {
+            world.assert_listed(&[(Code::RadioUnreachable, RADIO_IS_GONE)]);
+            world.run(35.0);
+        }
+        world.assert_listed(&[]);
+    }
+}
+
+#[test]
+fn radio_that_hangs_is_starting_and_is_blamed_for_the_silence_until_it_sounds() {
+    let (mut world, [counter, terrace], _) = cafe();
+    world.disk.set_stalled(true);
+    let enqueue = play_radio(&mut world, counter, "http://radio.example.com/slow");
+    world.enqueue(counter, enqueue).unwrap();
+    world.run(15.0);
+    for node in [counter, terrace] {
+        assert_eq!(world.queue(node)["starting"], true);
+    }
+    world.assert_listed(&[(Code::RadioUnreachable, RADIO_IS_GONE)]);
+    world.disk.set_stalled(false);
     world.run(5.0);
-    let save = SavedEdit::SaveRadio("Gone FM".into(), DEAD_RADIO.into());
-    world.edit_site(counter, Edit::Saved(save)).unwrap();
-    let enqueue = Enqueue {
+    for node in [counter, terrace] {
+        let queue = world.queue(node);
+        assert!(
+            queue["starting"].is_null() && queue["held_by"] == "radio",
+            "{queue}"
+        );
+    }
+    world.run(10.0);
+    world.assert_listed(&[]);
+}
+
+const RADIO_IS_GONE: &str = "In Counter, Terrace, the radio Gone FM does not answer.";
+
+/// Saves a radio as Gone FM, and returns the request that plays it now.
+fn play_radio(world: &mut World, node: Id, address: &str) -> Enqueue {
+    let save = SavedEdit::SaveRadio("Gone FM".into(), address.into());
+    world.edit_site(node, Edit::Saved(save)).unwrap();
+    Enqueue {
         when: When::Now,
         ..Enqueue::new(1, Choice::Radio("Gone FM".into()))
-    };
-    world.enqueue(counter, enqueue).unwrap_err();
-    world.run(3.0);
-    let text = "In Counter, Terrace, the radio Gone FM does not answer.";
-    world.assert_listed(&[(Code::RadioUnreachable, text)]);
-    world.run(35.0);
-    world.assert_listed(&[]);
+    }
 }
 
 #[test]

@@ -142,6 +142,7 @@ impl MusicSource {
     /// If a worker thread cannot be started.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
         self.review.advance(member, now);
+        radio::Outage::follow_wait(&mut self.radio_outage, member, now);
         self.proven_radios
             .extend(self.review.adopted_radios.drain(..));
         if self.is_idle(member) {

@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use super::radio::Outage;
 use crate::api::error::RequestError;
 use crate::sources::encoder::{Encoder, Encoding, name};
 use crate::sources::item::Item;
@@ -94,11 +93,6 @@ impl Opening {
             Some(title) => format!("cannot play {}: {why}", sanitize(title)),
             None => why,
         }))
-    }
-
-    /// What to report once it has failed.
-    pub(super) fn outage(&self) -> Option<Outage> {
-        Outage::of(self.song, &self.item)
     }
 
     pub(super) fn into_encoder(self) -> Encoder {

@@ -6,6 +6,8 @@
 use std::time::Duration;
 
 use crate::base::address::{address_of, shown};
+use crate::features::station::listing::is_starting;
+use crate::features::station::member::Member;
 use crate::sources::item::Item;
 use lanradio_core::station::node::Node;
 use lanradio_core::station::queue::EntryId;
@@ -17,11 +19,15 @@ pub(super) const CONNECTS_AHEAD: u64 = 15 * 50;
 const MAX_HOLD: Duration = Duration::from_secs(60);
 /// How long a radio that is no longer tried counts as unreachable, so that whoever chose it learns why it does not play.
 const REPORTED_FOR: Duration = Duration::from_secs(30);
+/// A radio counts as unreachable once the station has waited this long for its first sound.
+const MAX_WAIT: Duration = Duration::from_secs(5);
 
-/// The latest radio that has failed, until it plays again.
+/// The latest radio that has failed or is being waited for, until it plays again.
 pub(super) struct Outage {
     pub(super) radio: EntryId,
     name: String,
+    /// If it has not failed yet: since when the station has been waiting for it.
+    awaited_since: Option<Instant>,
     /// When its encoder was found to have ended.
     given_up_at: Option<Instant>,
 }
@@ -36,12 +42,34 @@ impl Outage {
                 .title
                 .as_deref()
                 .map_or_else(|| shown(address), Into::into),
+            awaited_since: None,
             given_up_at: None,
         })
     }
 
+    /// Follows the wait for an address of this node. A server that hangs causes no error for a long time, although the rooms are silent.
+    pub(super) fn follow_wait(outage: &mut Option<Outage>, member: &Member, now: Instant) {
+        let node = member.engine.node();
+        let awaited = node.plan().queue().cued().filter(|_| is_starting(node));
+        let awaited = awaited.map(|(song, _)| song);
+        outage.take_if(|outage| outage.awaited_since.is_some() && Some(outage.radio) != awaited);
+        if let Some(song) = awaited
+            && outage.as_ref().is_none_or(|outage| outage.radio != song)
+            && let Some(mut new) = member
+                .files
+                .get(&song)
+                .and_then(|item| Outage::of(song, item))
+        {
+            new.awaited_since = Some(now);
+            *outage = Some(new);
+        }
+    }
+
     /// The radio's name, while the outage is worth reporting.
     pub(super) fn poll_name(&mut self, is_retried: bool, now: Instant) -> Option<&str> {
+        if let Some(since) = self.awaited_since {
+            return (now.since(since) >= MAX_WAIT).then_some(&self.name);
+        }
         let is_current =
             is_retried || now.since(*self.given_up_at.get_or_insert(now)) < REPORTED_FOR;
         is_current.then_some(&self.name)

@@ -231,7 +231,6 @@ impl MusicSource {
                 requests.held.extend(released.map(|request| (request, now)));
             }
             Some(Err(why)) => {
-                self.radio_outage = opening.outage();
                 member.warn(why.clone());
                 requests.end_opening(&RequestError::Invalid(why));
             }
