@@ -4,7 +4,7 @@
 // rooms have left.
 
 /** @import { BodyOf } from './request-types.js' */
-/** @import { Choice, Queue, Room } from './types.js' */
+/** @import { Choice, Room } from './types.js' */
 
 import { command, expected } from './commands.js';
 import { chooseStation } from './events.js';
@@ -16,7 +16,7 @@ import { lastingNote, sendBack, tune } from './rooms.js';
 import { readCurrent, reportStart } from './starting.js';
 import { findStation, isOn, roomsLabel, roomsOn, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
-import { count, titleOf } from './text.js';
+import { count } from './text.js';
 
 /**
  * `startAt` is the id of a song in the library. `isLasting` applies to moving the `rooms`.
@@ -67,9 +67,10 @@ export async function play(choice, name, { shuffle = false, startAt, startCopy, 
   if (!hasMoved) return;
 
   const run = async () => {
+    // If the queue has been changed since, the rooms stay with that music.
+    if (isUndoable && !(await undo(station, added.change))) return;
     await Promise.all(moved.map(sendBack));
-    if (isUndoable) await undo(station);
-    else notify(`Moved ${roomsLabel(moved)} back`);
+    if (!isUndoable) notify(`Moved ${roomsLabel(moved)} back`);
   };
   const notes = [
     added.skipped > 0 && `Left out ${count(added.skipped, 'unavailable song')}.`,
@@ -101,15 +102,6 @@ export async function playInFolder(path, name, startAt) {
     total = page.total;
   }
   await play({ songs }, name, { startAt });
-}
-
-/**
- * What plays the songs of a queue that has ended again; null if the library has none of them.
- * @param {Queue} queue
- */
-export function replayOf({ ended = [] }) {
-  const known = ended.filter(song => song.library_id);
-  return known.length ? () => play({ songs: known.flatMap(song => song.library_id ?? []) }, titleOf(known[0])) : null;
 }
 
 /**

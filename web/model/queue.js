@@ -24,7 +24,7 @@ export const isLoop = queue => queue.repeat === 'all' && !queue.last_lap;
 
 /** @param {Queue} queue */
 export function positionOf(queue) {
-  const passed = queue.paused ? 0 : now() - queue.at;
+  const passed = queue.paused || queue.starting ? 0 : now() - queue.at;
   return Math.min((queue.position_ms ?? 0) + passed, playingOf(queue)?.duration_ms ?? Infinity);
 }
 
@@ -41,7 +41,8 @@ export function upcoming({ songs }) {
 export const pendingFor = (...routes) => pendingIf(({ path }) => routes.some(route => path === toStation(post(route)).path));
 
 /**
- * @param {ApiRequest<StationRoute & CommandRoute>} request
+ * @template {StationRoute & CommandRoute} R
+ * @param {ApiRequest<R>} request
  * @param {(queue: Queue) => boolean} [apply]
  */
 const send = (request, apply) => command(toStation(request), { topic: queueTopic(), apply });
@@ -58,7 +59,7 @@ function switchSong(request, to) {
     const at = queue.songs.findIndex(song => song.id === to);
     if ((playing && playing.id !== from) || (to && at < 0)) return false;
     queue.songs = queue.songs.map((song, n) => ({ ...song, state: n === at ? 'playing' : n < at || at < 0 ? 'played' : 'waiting' }));
-    Object.assign(queue, { position_ms: 0, at: now() });
+    Object.assign(queue, { position_ms: 0, at: now(), starting: !queue.paused, held_by: undefined });
     return true;
   });
 }
@@ -70,8 +71,12 @@ export function skip() {
 }
 
 export function previous() {
-  const { songs } = shownQueue();
-  switchSong(post('previous'), songs[Math.max(0, songs.findIndex(song => song.state === 'playing') - 1)].id);
+  const queue = shownQueue();
+  const at = queue.songs.findIndex(song => song.state === 'playing');
+  // In a loop, the last song comes before the first. The page may not have that one, so the node has to find it.
+  const isWrapping = at === 0 && isLoop(queue);
+  const { id } = queue.songs.slice(0, at).findLast(song => !song.unavailable) ?? queue.songs[at];
+  switchSong(isWrapping ? post('previous') : post('play', { song: id }), id);
 }
 
 /**
@@ -79,14 +84,26 @@ export function previous() {
  * @param {Entry} song
  */
 export async function playNow(song) {
-  if (upcoming(shownQueue())[0]?.id !== song.id && playingOf(shownQueue())) move(song, 0);
+  const queue = shownQueue();
+  const current = playingOf(queue);
+  if (upcoming(queue)[0]?.id !== song.id && current) move(song, 0);
   const report = reportStart(shownStation(), `“${titleOf(song)}”`);
-  if (await switchSong(post('play', { song: song.id }), song.id)) await report(({ id }) => id === song.id);
+  if (!(await switchSong(post('play', { song: song.id }), song.id))) return;
+  // A radio returns after a song, as it does after one from the library.
+  if (current && queue.held_by === 'radio' && song.duration_ms) move(current, 0);
+  await report(({ id }) => id === song.id);
 }
 
 /** @param {Entry} song */
 export async function playNext(song) {
-  if (await move(song, 0)) notify(`“${titleOf(song)}” plays next`);
+  if (await move(song, 0)) notify(`“${titleOf(song)}” ${whenNextPlays()}`);
+}
+
+/** When the next song of the queue plays, as the end of a sentence. */
+export function whenNextPlays() {
+  const { held_by } = shownQueue();
+  const obstacle = held_by && { radio: 'the radio', live: 'the live sound', repeat: 'the song on repeat' }[held_by];
+  return obstacle ? `waits until you skip ${obstacle}` : 'plays next';
 }
 
 export function togglePause() {
@@ -95,10 +112,16 @@ export function togglePause() {
   send(post(changes.paused ? 'pause' : 'resume'), queue => queue.paused !== changes.paused && Boolean(Object.assign(queue, changes)));
 }
 
-/** @param {number} to_ms */
-export function seek(to_ms) {
+/**
+ * Jumps within a song, unless that has ended meanwhile.
+ * @param {string} song
+ * @param {number} to_ms
+ */
+export function seek(song, to_ms) {
+  if (playingOf(shownQueue())?.id !== song) return;
   const since = now();
-  send(post('seek', { to_ms }), queue => {
+  send(post('seek', { to_ms, song }), queue => {
+    if (playingOf(queue)?.id !== song) return false;
     if (Math.abs((queue.seeking_to_ms ?? Infinity) - to_ms) < 1000) return false;
     const position_ms = to_ms + (queue.paused ? 0 : now() - since);
     const differs = Math.abs(positionOf(queue) - position_ms) > 2000;
@@ -144,25 +167,27 @@ export const clear = () => discard(post('clear'), upcoming(shownQueue()), 'Clear
 
 /**
  * Sends a command that removes songs, and offers to undo it.
- * @param {ApiRequest<StationRoute & CommandRoute>} request
+ * @param {ApiRequest<'remove' | 'clear'>} request
  * @param {Entry[]} songs
  * @param {string} message
  */
 async function discard(request, songs, message) {
   const [station, ids] = [shownStation(), new Set(songs.map(song => song.id))];
-  const isDone = await send(request, queue => {
+  const response = await send(request, queue => {
     const before = queue.songs.length;
     queue.songs = queue.songs.filter(song => !ids.has(song.id));
     return queue.songs.length < before;
   });
-  if (isDone) notify(message, { label: 'Undo', run: () => undo(station) });
+  if (response) notify(message, { label: 'Undo', run: () => undo(station, response.change) });
 }
 
 /**
- * Puts back the songs that were removed or replaced last.
+ * Puts back the songs that a change has removed or replaced. Resolves to whether the node has done so.
  * @param {{ name: string | null, is_here?: boolean } | undefined} station
+ * @param {string | null} [edit] The id of that change; by default, the latest one.
  */
-export async function undo(station = shownStation()) {
-  const response = await command(toStation(post('undo'), station), { topic: queueTopic() });
+export async function undo(station = shownStation(), edit) {
+  const response = await command(toStation(post('undo', { edit }), station), { topic: queueTopic() });
   if (response) notify(response.added ? `Put back ${count(response.added, 'song')}` : 'Stopped the music');
+  return Boolean(response);
 }

@@ -1,6 +1,6 @@
 // The message that follows a request to play. It says "Playing" only once the sound has started, and otherwise why it has not.
 //
-// A node confirms the request as soon as the song is in the queue, which is before it knows whether a radio answers or a disk wakes up.
+// A node confirms the request as soon as the song is in the queue. Its queue is `starting` until a radio has answered or a disk has woken up.
 
 /** @import { Action } from './store.js' */
 /** @import { Entry, Problem, QueueJson, Room } from './types.js' */
@@ -62,7 +62,7 @@ export function reportStart(station, what) {
       const queue = await readCurrent(station);
       if (latest.get(name) !== request) return;
       const isCurrent = queue?.songs.some(song => song.state === 'playing' && isAwaited(song));
-      if (queue && isCurrent && (queue.paused ? now() > began + WAKE_MS : queue.position_ms)) {
+      if (queue && isCurrent && (queue.paused ? now() > began + WAKE_MS : !queue.starting)) {
         const message = queue.paused ? `${what} is paused` : outcome(name, what);
         // The user may have done something else meanwhile, and have a message about that.
         if (request === requests && (!state.toast || state.toast === toast)) notify(withNote(message, note), undo);
@@ -73,7 +73,7 @@ export function reportStart(station, what) {
         problem => DELAYING.includes(problem.code) && (isOverdue || !earlier.includes(identify(problem))),
       );
       if (problem || isOverdue) {
-        const reason = problem ? `${problem.text} ${problem.remedy}` : `${what} has not started. Try again, or choose other music.`;
+        const reason = problem ? `${problem.text} ${problem.plain_remedy}` : `${what} has not started. Try again, or choose other music.`;
         return notify(withNote(reason, await giveUp?.()), undo);
       }
       await sleep(POLL_MS);

@@ -8,9 +8,8 @@
  * @typedef {Api.QueueSong} Entry
  * @typedef {Api.Queue} QueueJson
  * @typedef {Omit<QueueJson, 'offset' | 'can_undo' | 'unavailable'> & Partial<Pick<QueueJson, 'can_undo'>>
- *   & { unavailable: Partial<Api.Unavailable>, at: number, beyond: number, ended?: Entry[] }} Queue
+ *   & { unavailable: Partial<Api.Unavailable>, at: number, beyond: number }} Queue
  *   The empty queue lacks some fields. `at` is when the position was read. `beyond` counts the waiting songs that are not in `songs`.
- *   `ended` has the last songs of a queue that has played to its end, which the node forgets.
  *
  * @typedef {Api.StationRoom} Peer
  * @typedef {Api.Room} Room

@@ -3,7 +3,7 @@
 import { announce, stopAnnouncements } from '../model/announcements.js';
 import { expected } from '../model/commands.js';
 import { t } from '../model/language.js';
-import { stationLabel } from '../model/stations.js';
+import { roomsLabel, stationLabel } from '../model/stations.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { html, useState } from '../vendor.js';
 import { button, fileButton, withValue } from './parts.js';
@@ -12,12 +12,15 @@ const stop = async () => (await stopAnnouncements()) && notify('Stopped the anno
 
 export function announcementBanner() {
   const { announcements } = expected('queue');
+  const rooms = state.site.rooms.filter(room => room.announcement);
+  const where = isStaff() && !announcements && `An announcement is playing in ${roomsLabel(rooms)}.`;
+  const several = announcements > 1 && t('{count} announcements are playing or waiting.', { count: announcements });
+  // The alarm silences all announcements.
   return (
-    announcements > 0 &&
+    (announcements > 0 || rooms.length > 0) &&
+    !state.site.timetable?.alarm &&
     html`<p class="note banner" role="status">
-      <span>${
-        announcements > 1 ? t('{count} announcements are playing or waiting.', { count: announcements }) : t('An announcement is playing.')
-      }</span>
+      <span>${where || several || t('An announcement is playing.')}</span>
       ${isStaff() && button(null, 'Stop', stop, { id: 'cancel', class: 'filled' })}
     </p>`
   );

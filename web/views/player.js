@@ -6,7 +6,6 @@ import { expected } from '../model/commands.js';
 import { coverOf } from '../model/covers.js';
 import { visitorsOf, wayBack } from '../model/hours.js';
 import { t } from '../model/language.js';
-import { replayOf } from '../model/play.js';
 import {
   cycleRepeat,
   pendingFor,
@@ -37,7 +36,8 @@ const SEEK_DELAY_MS = 250;
 function describe(queue) {
   const song = playingOf(queue);
   const idle = queue.at === EMPTY_QUEUE.at ? [t('Loading…'), ''] : [t('Nothing is playing'), isStaff() ? 'Pick from the library.' : ''];
-  const [title, details] = song ? [titleOf(song), dotted(queue.paused && !isStaff() && t('Paused'), song.artist, song.album)] : idle;
+  const status = queue.starting ? t('Loading…') : queue.paused && !isStaff() && t('Paused');
+  const [title, details] = song ? [titleOf(song), dotted(status, song.artist, song.album)] : idle;
   const station = shownStation();
   return {
     song,
@@ -54,7 +54,7 @@ function describe(queue) {
  */
 function usePosition(queue) {
   const [, setTicks] = useState(0);
-  const isMoving = !queue.paused && Boolean(playingOf(queue));
+  const isMoving = !queue.paused && !queue.starting && Boolean(playingOf(queue));
   useEffect(() => {
     const timer = isMoving ? setInterval(() => document.hidden || setTicks(ticks => ticks + 1), 500) : 0;
     return () => clearInterval(timer);
@@ -64,14 +64,17 @@ function usePosition(queue) {
 
 /** @param {{ queue: Queue }} props */
 function Position({ queue }) {
-  const [held, setHeld] = useState(/** @type {number | null} */ (null));
+  // A drag belongs to the song in which it began, even if that ends meanwhile.
+  const [held, setHeld] = useState(/** @type {{ song: string, ms: number } | null} */ (null));
   const timer = useRef(0);
-  const [moving, length] = [usePosition(queue), playingOf(queue)?.duration_ms];
-  const position = held ?? moving;
+  const { id = '', duration_ms: length } = playingOf(queue) ?? {};
+  const moving = usePosition(queue);
+  const position = held?.song === id ? held.ms : moving;
+  const hold = (/** @type {string} */ seconds) => setHeld({ song: held?.song ?? id, ms: Number(seconds) * 1000 });
   const release = (/** @type {string} */ seconds) => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => {
-      seek(Number(seconds) * 1000);
+      seek(held?.song ?? id, Number(seconds) * 1000);
       setHeld(null);
     }, SEEK_DELAY_MS);
   };
@@ -82,10 +85,10 @@ function Position({ queue }) {
       isStaff() && length
         ? html`<input id="seek" type="range" min="0" max=${Math.floor(length / 1000)} value=${Math.floor(position / 1000)} style=${style}
           aria-label="Position in the song" aria-valuetext="${duration(position)} of ${duration(length)}"
-          onInput=${withValue(seconds => setHeld(Number(seconds) * 1000))} onChange=${withValue(release)} />`
+          onInput=${withValue(hold)} onChange=${withValue(release)} />`
         : html`<span class="bar" style=${style} />`
     }
-    <small>${length ? duration(length) : playingOf(queue) ? t('live') : '0:00'}</small>
+    <small>${length ? duration(length) : id && !queue.starting ? t('live') : '0:00'}</small>
     ${
       !isGuest() &&
       typeof queue.seeking_to_ms === 'number' &&
@@ -102,7 +105,7 @@ function Progress({ queue }) {
 /** @param {Queue} queue */
 function transport(queue) {
   const disabled = !playingOf(queue);
-  const start = disabled ? (wayBack(shownStation()?.name ?? null, true)?.run ?? replayOf(queue)) : null;
+  const start = disabled ? wayBack(shownStation()?.name ?? null, true)?.run : null;
   const isStill = queue.paused || disabled;
   return [
     iconButton('previous', 'Previous song', previous, { class: 'previous', disabled }),
@@ -149,7 +152,7 @@ export function nowPlaying(queue) {
   const repeatLabel = { off: 'Repeat is off', all: 'Repeat all', one: 'Repeat one' }[queue.repeat];
   return html`<section id="now" class="card" aria-label=${t('Now playing')}>
     ${rooms && html`<p class="where">${icon('room')}<span>${rooms}</span></p>`}
-    <div class="hero ${pendingFor('next', 'previous', 'play')}">
+    <div class="hero ${queue.starting ? 'pending' : pendingFor('next', 'previous', 'play')}">
       ${art}<div aria-live="polite"><h1 id="title">${title}</h1><p>${details}</p></div>
     </div>
     ${source(queue)}

@@ -16,7 +16,7 @@ import { isGuestsWish, isOwnWish, withdraw } from '../model/wishes.js';
 import { html, useState } from '../vendor.js';
 import { useJson } from './loading.js';
 import { button, cover, iconButton, More, row, withValue } from './parts.js';
-import { askPlaylistName, openPlaylists, openPlayMenu } from './play-menu.js';
+import { askPlaylistName, openPlaylists } from './play-menu.js';
 import { handle } from './reorder.js';
 import { item, openSheet } from './sheet.js';
 
@@ -34,14 +34,11 @@ const artOf = song => cover('song', song.album ?? song.title, coverOf(song));
 
 /** @param {Entry} song */
 function openMenu(song) {
-  // The songs of a queue that has ended are only in the library.
-  const hasEnded = Boolean(shownQueue().ended);
-  if (hasEnded && song.library_id) return openPlayMenu({ choice: { songs: [song.library_id] }, name: titleOf(song), art: artOf(song) });
   openSheet(
     titleOf(song),
     dotted(song.artist, song.album),
     () => {
-      if (!isStaff() || hasEnded) return null;
+      if (!isStaff()) return null;
       const [queue, { library_id }] = [shownQueue(), song];
       // A search result from beyond the listed songs has no known neighbours.
       const known = upcoming(queue);
@@ -112,7 +109,7 @@ export function QueueList({ queue }) {
   const [typed, setTyped] = useState('');
   const [find, coming] = [typed.trim(), upcoming(queue)];
   const matches = useJson(find ? toStation(get('queue', { find, limit: state.listed + 1 })) : null, queue.at);
-  const played = [...(queue.ended ?? queue.songs.filter(song => song.state === 'played'))].reverse();
+  const played = queue.songs.filter(song => song.state === 'played').reverse();
   /** @type {Entry[]} */
   const songs = find ? (matches.value?.songs ?? []) : showsPlayed ? played : coming;
   const waiting = coming.length && coming.length + queue.beyond;

@@ -125,7 +125,7 @@ fn tapped_track_replaces_the_queue_but_for_wishes_and_undo_brings_it_back() {
 }
 
 #[test]
-fn tapped_song_of_a_folder_leaves_out_its_subfolders_and_plays_again_after_its_end() {
+fn tapped_song_of_a_folder_leaves_out_its_subfolders_and_is_forgotten_after_its_end() {
     let cafe = Cafe::open(0);
     let phone = &cafe.phone;
     for label in ["Library", "Folders", "Été"] {
@@ -138,9 +138,11 @@ fn tapped_song_of_a_folder_leaves_out_its_subfolders_and_plays_again_after_its_e
     phone.tap("Next song");
     phone.shows("#title", &["Nothing is playing"]);
     phone.tap("Played");
-    phone.shows("#songs b", &["Été"]);
-    phone.click("#now .toggle");
-    phone.shows("#title", &["Été"]);
+    phone.shows(
+        "#queue .hint",
+        &["Played songs are listed while the music is on."],
+    );
+    phone.wait("$('#now .toggle').disabled");
 }
 
 #[test]
