@@ -156,7 +156,7 @@ pub fn choose(group: IpAddr, wanted: Option<&str>) -> Result<Choice, InterfaceEr
 /// 4. `lo`.
 ///
 /// An interface without a carrier gives way to the only one that has a carrier, because the kernel's route still leads to it for some
-/// seconds after its cable is unplugged.
+/// seconds after its cable is unplugged. It never makes the choice ambiguous, because Windows keeps an address on every such adapter.
 pub fn decide(
     interfaces: &[Interface],
     route: Option<Route>,
@@ -174,7 +174,7 @@ pub fn decide(
         .iter()
         .filter(|interface| interface.is_suitable(group))
         .collect();
-    if suitable.iter().any(|interface| interface.running) {
+    if suitable.len() > 1 {
         suitable.retain(|interface| interface.running);
     }
     match (&suitable[..], routed) {

@@ -111,6 +111,14 @@ fn interface_follows_the_rule() {
             "eth2 192.0.2.2",
         ),
         (
+            "no cable in any of several",
+            vec![lo(), unplugged(2), unplugged(3)],
+            "",
+            V4,
+            "",
+            "lo 127.0.0.1",
+        ),
+        (
             "route wins over others",
             vec![lo(), eth(2), eth(3)],
             "192.0.2.3",
