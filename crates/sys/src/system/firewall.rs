@@ -4,6 +4,7 @@
 //! system, so that it can be tested anywhere.
 
 use crate::sockets::ports;
+use lanradio_wire::mdns::PORT as MDNS;
 
 /// How to open this computer's firewall for the stations whose media port is `media`, as a clause.
 pub fn advice(media: u16) -> String {
@@ -34,8 +35,9 @@ fn on_linux(media: u16) -> String {
     let last = ports::last(media);
     let page = ports::OF_PEOPLE.start();
     format!(
-        "run `sudo ufw allow {media}:{last}/udp && sudo ufw allow {media}:{last},{page}/tcp`, or with firewalld `sudo firewall-cmd \
-         --permanent --add-port={media}-{last}/udp --add-port={media}-{last}/tcp --add-port={page}/tcp && sudo firewall-cmd --reload`"
+        "run `sudo ufw allow {media}:{last},{MDNS}/udp && sudo ufw allow {media}:{last},{page}/tcp`, or with firewalld `sudo firewall-cmd \
+         --permanent --add-port={media}-{last}/udp --add-port={media}-{last}/tcp --add-port={page}/tcp --add-port={MDNS}/udp && sudo \
+         firewall-cmd --reload`"
     )
 }
 
@@ -71,6 +73,20 @@ mod tests {
         let advice = on_linux(6_000);
         assert!(advice.contains("ufw allow 6000:6031,7777/tcp`"), "{advice}");
         assert!(advice.contains(" --add-port=6000-6031/udp "), "{advice}");
+    }
+
+    #[test]
+    fn manual_opens_the_same_ports_on_linux() {
+        let manual = include_str!("../../../../docs/operate/networks.md");
+        let advice = on_linux(5_004);
+        let commands = Vec::from_iter(advice.split('`').skip(1).step_by(2));
+        for command in commands[0].split(" && ") {
+            let rule = command.strip_prefix("sudo ufw allow ").unwrap();
+            let rule = format!("port {}\n", rule.replace('/', " proto "));
+            assert!(manual.contains(&rule), "{rule}");
+        }
+        let firewalld = commands[1].replace(" && ", "\n    ");
+        assert!(manual.contains(&firewalld), "{firewalld}");
     }
 
     #[test]
