@@ -9,7 +9,7 @@ mod probing;
 mod responder;
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use tokio::net::UdpSocket;
 use tokio::sync::watch;
@@ -29,6 +29,8 @@ use responder::Output;
 
 /// Shows receivers that the packet has crossed no router (RFC 6762 section 11).
 const HOP_LIMIT: u32 = 255;
+/// Sending counts as broken if this many packets fail before any has gone out. A start alone sends more.
+const MAX_FAILED_SENDS: u32 = 4;
 
 /// A running responder for the services at one address. Dropping it withdraws them.
 pub struct Responder {
@@ -73,9 +75,7 @@ impl Responder {
         let running = event_loop.run(|| async move {
             match UdpSocket::from_std(socket.into()) {
                 Ok(socket) => respond(&socket, &task_link, offers, &goodbyes).await,
-                Err(error) => {
-                    tracing::warn!("phones will not discover this computer automatically: {error}");
-                }
+                Err(error) => warn_of(&error),
             }
         });
         Ok(Responder {
@@ -99,7 +99,8 @@ impl Drop for Responder {
     fn drop(&mut self) {
         self.offer.send_replace(None);
         for goodbye in &*self.goodbye.borrow() {
-            self.link.send(self.link.group, goodbye);
+            // Without the goodbye, the records expire by themselves.
+            let _ = self.link.send(self.link.group, goodbye);
         }
     }
 }
@@ -113,6 +114,8 @@ async fn respond(
     let clock = Clock::new();
     let mut buffer = [0; MAX_DATAGRAM];
     let mut names = Names::new(link.own.ip(), random::seed().unwrap_or_default());
+    let mut has_sent = false;
+    let mut failed_sends = 0;
     loop {
         let wait = names.poll_timeout().map(|at| at.since(clock.now()));
         tokio::select! {
@@ -131,22 +134,41 @@ async fn respond(
         names.handle_timeout(clock.now());
         goodbyes.send_replace(names.goodbye());
         while let Some(output) = names.poll_output() {
-            match output {
+            let sent = match output {
                 Output::Multicast(packet) => link.send(link.group, &packet),
                 Output::Unicast(to, packet) => link.send(to, &packet),
+            };
+            match sent {
+                Ok(_) => has_sent = true,
+                Err(error) if !has_sent => {
+                    failed_sends += 1;
+                    if failed_sends == MAX_FAILED_SENDS {
+                        warn_of(&error);
+                    }
+                }
+                // An occasional failure is treated like any lost datagram.
+                Err(_) => {}
             }
         }
     }
 }
 
+fn warn_of(error: &io::Error) {
+    tracing::warn!("phones will not discover this computer automatically: {error}");
+}
+
 impl Link {
     /// Sends through a temporary socket. A socket that stayed bound to the port would take unicast away from the system's responder.
-    fn send(&self, to: SocketAddr, packet: &[u8]) {
-        // A failed send is treated like any lost datagram.
-        let _ = setup::udp(self.own).and_then(|socket| {
-            bind_to_group(&socket, scoped(self.own, &self.interface))?;
-            setup::send_on(&socket, self.own.ip(), &self.interface, HOP_LIMIT)?;
-            socket.send_to(packet, &scoped(to, &self.interface).into())
-        });
+    fn send(&self, to: SocketAddr, packet: &[u8]) -> io::Result<usize> {
+        let any: IpAddr = match self.own {
+            SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+            SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+        };
+        let socket = setup::udp(self.own)?;
+        // The own address fixes the packet's source. macOS refuses it while mDNSResponder, as another user, holds the wildcard address.
+        bind_to_group(&socket, scoped(self.own, &self.interface))
+            .or_else(|_| bind_to_group(&socket, (any, PORT).into()))?;
+        setup::send_on(&socket, self.own.ip(), &self.interface, HOP_LIMIT)?;
+        socket.send_to(packet, &scoped(to, &self.interface).into())
     }
 }
