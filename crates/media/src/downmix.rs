@@ -43,6 +43,12 @@ impl Downmix {
         Self::normalised(gains).ok_or(SourceError::Channels(count))
     }
 
+    /// The mix for the first `count` channels of a device, in their usual order. Further channels than [`MAX_CHANNELS`] are left out.
+    pub fn of_first(count: u16) -> Downmix {
+        let channels = Channels::Discrete(count.clamp(1, MAX_CHANNELS as u16));
+        Downmix::new(&channels).expect("every usual layout has front channels")
+    }
+
     fn normalised(mut gains: Vec<[f32; 2]>) -> Option<Downmix> {
         let sum = |side: usize| gains.iter().map(|gain| gain[side]).sum::<f32>();
         let largest = sum(0).max(sum(1));
@@ -65,6 +71,14 @@ impl Downmix {
     /// True if the input is already stereo and passes through unchanged.
     pub fn is_identity(&self) -> bool {
         self.gains == [[1.0, 0.0], [0.0, 1.0]]
+    }
+
+    /// Mixes one sample of each channel into left and right.
+    pub fn mix_frame(&self, samples: impl Iterator<Item = f32>) -> [f32; 2] {
+        let weighted = samples.zip(&self.gains);
+        weighted.fold([0.0; 2], |[left, right], (sample, gain)| {
+            [left + sample * gain[0], right + sample * gain[1]]
+        })
     }
 
     /// Mixes planes (one per channel, equally long) into left and right, which are overwritten.
@@ -189,6 +203,21 @@ mod tests {
                     );
                 }
             }
+        }
+    }
+
+    #[test]
+    fn frame_of_a_device_is_mixed_as_far_as_its_channels_are_used() {
+        let frame = [
+            0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 1.0, -0.5, -0.25,
+        ];
+        for count in 1..=12 {
+            let used = count.min(8);
+            assert_eq!(
+                Downmix::of_first(count).mix_frame(frame.into_iter()),
+                mixed(&Channels::Discrete(used), &frame[..usize::from(used)]),
+                "{count}"
+            );
         }
     }
 

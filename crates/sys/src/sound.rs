@@ -1,7 +1,8 @@
 //! The parts of the sound system that cpal does not reach.
 
 pub use crate::system::sound::{
-    Playback, PulseStream, backend, cards, default_device, mixer_level, name_streams, with_messages,
+    Playback, PulseStream, backend, cards, default_device, has_wider_time, mixer_level,
+    name_streams, with_messages,
 };
 
 /// What plays the sound of a device.

@@ -77,6 +77,17 @@ pub(crate) fn host() -> Result<cpal::Host, SoundError> {
     Err(device_error(SYSTEM, &last_error))
 }
 
+/// Refuses a system on which opening a stream through cpal 0.18 would crash. Playback through a sound server does not use cpal.
+pub(crate) fn check_library() -> Result<(), cpal::Error> {
+    if lanradio_sys::sound::has_wider_time() {
+        return Err(cpal::Error::with_message(
+            ErrorKind::UnsupportedOperation,
+            "this 32-bit system is too new for lanradio; install a 64-bit system, or Raspberry Pi OS 12",
+        ));
+    }
+    Ok(())
+}
+
 fn find(
     host: &cpal::Host,
     wanted: &str,

@@ -229,6 +229,11 @@ pub mod sound {
         (body(), String::new())
     }
 
+    /// Always false: these systems have no libasound.
+    pub fn has_wider_time() -> bool {
+        false
+    }
+
     /// Always empty: the sound server hides the cards.
     pub fn cards() -> Vec<Card> {
         Vec::new()

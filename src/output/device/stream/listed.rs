@@ -12,7 +12,7 @@ use super::rings::{Feed, duration};
 use super::{OpenDevice, Options, server};
 use crate::output::device::callback::{DeviceHealth, Trouble};
 use crate::output::device::clock::DeviceKind;
-use crate::output::device::sound::recording_mark;
+use crate::output::device::sound::{check_library, recording_mark};
 use lanradio_sys::sound::{Backend, backend};
 use lanradio_sys::system;
 
@@ -72,6 +72,7 @@ pub(super) fn start(
 }
 
 fn start_in_its_format(setup: Setup<'_>) -> Result<(OpenDevice, Feed), cpal::Error> {
+    check_library()?;
     match setup.format {
         SampleFormat::F32 => start_as::<f32>(setup),
         SampleFormat::F64 => start_as::<f64>(setup),

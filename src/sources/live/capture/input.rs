@@ -11,10 +11,11 @@ use ringbuf::{HeapCons, HeapRb};
 
 use crate::base::device_names::{self as names, OutputDevice};
 use crate::output::device::sound::{
-    DeviceChoice, Reason, SoundError, Way, chosen, device_error, host, list_devices, quietly,
-    refused,
+    DeviceChoice, Reason, SoundError, Way, check_library, chosen, device_error, host, list_devices,
+    quietly, refused,
 };
 use crate::sources::live::capture::{CaptureSender, Captured};
+use lanradio_media::downmix::Downmix;
 use lanradio_sys::system::power;
 use lanradio_sys::thread;
 
@@ -62,6 +63,8 @@ pub(crate) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), So
                     buffer_size,
                     ..supported.config()
                 },
+                // The further channels of an input are other sources, not surround sound.
+                Downmix::of_first(supported.channels().min(2)),
                 // A dead device reports errors as fast as they are handled.
                 |_| thread::rest(POLL_INTERVAL),
             )
@@ -96,19 +99,21 @@ pub(crate) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), So
 
 pub(super) type Started = Result<(cpal::Stream, HeapCons<[f32; 2]>), cpal::Error>;
 
-/// Starts a stream that records `device` into a ring.
+/// Starts a stream that records `device` through `mix` into a ring.
 pub(super) fn start_as(
     format: SampleFormat,
     device: &cpal::Device,
     config: StreamConfig,
+    mix: Downmix,
     on_error: impl FnMut(cpal::Error) + Send + 'static,
 ) -> Started {
+    check_library()?;
     match format {
-        SampleFormat::F32 => start::<f32>(device, config, on_error),
-        SampleFormat::I32 => start::<i32>(device, config, on_error),
-        SampleFormat::I24 => start::<cpal::I24>(device, config, on_error),
-        SampleFormat::I16 => start::<i16>(device, config, on_error),
-        SampleFormat::U8 => start::<u8>(device, config, on_error),
+        SampleFormat::F32 => start::<f32>(device, config, mix, on_error),
+        SampleFormat::I32 => start::<i32>(device, config, mix, on_error),
+        SampleFormat::I24 => start::<cpal::I24>(device, config, mix, on_error),
+        SampleFormat::I16 => start::<i16>(device, config, mix, on_error),
+        SampleFormat::U8 => start::<u8>(device, config, mix, on_error),
         other => Err(cpal::Error::with_message(
             ErrorKind::UnsupportedOperation,
             format!("its sample format {other} is not supported"),
@@ -116,10 +121,11 @@ pub(super) fn start_as(
     }
 }
 
-/// Starts the input stream. Only the first two channels are used, and mono is copied to both sides.
+/// Starts the input stream.
 fn start<T: SizedSample>(
     device: &cpal::Device,
     config: StreamConfig,
+    mix: Downmix,
     on_error: impl FnMut(cpal::Error) + Send + 'static,
 ) -> Started
 where
@@ -136,7 +142,7 @@ where
         ring.push_iter(
             samples
                 .chunks_exact(channels)
-                .map(|frame| [frame[0], frame[1 % channels]].map(f32::from_sample_)),
+                .map(|frame| mix.mix_frame(frame.iter().copied().map(f32::from_sample_))),
         );
     };
     let stream = device.build_input_stream(config, copy, on_error, None)?;

@@ -21,6 +21,7 @@ use crate::base::device_names::OutputDevice;
 use crate::output::device::sound::{
     DeviceChoice, Reason, SoundError, Way, chosen, device_error, host, recording_mark, refused,
 };
+use lanradio_media::downmix::Downmix;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::system::process::Mark;
 use lanradio_sys::thread;
@@ -131,8 +132,9 @@ impl Stream {
             // The end of each silence is reported as an overrun.
             broken.fetch_or(error.kind() != ErrorKind::Xrun, Ordering::Relaxed);
         };
+        let mix = Downmix::of_first(config.channels);
         let (stream, ring) =
-            start_as(supported.sample_format(), &device, config, on_error).map_err(failed)?;
+            start_as(supported.sample_format(), &device, config, mix, on_error).map_err(failed)?;
         Ok(Stream {
             name,
             mark,

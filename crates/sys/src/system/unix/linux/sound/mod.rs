@@ -38,6 +38,25 @@ pub fn with_messages<T>(body: impl FnOnce() -> T) -> (T, String) {
     (result, lines)
 }
 
+/// Whether libasound's `timespec` is wider than this program's, as on 32-bit Debian 13. Reading a timestamp then overwrites the stack.
+pub fn has_wider_time() -> bool {
+    timestamp_bytes() > size_of::<alsa_sys::snd_htimestamp_t>()
+}
+
+/// How many bytes libasound writes for a timestamp.
+#[expect(unsafe_code, reason = "the alsa crate assumes the size")]
+fn timestamp_bytes() -> usize {
+    // SAFETY: the function only returns a constant.
+    let status_bytes = unsafe { alsa_sys::snd_pcm_status_sizeof() };
+    let status = vec![0_u64; status_bytes.div_ceil(size_of::<u64>())];
+    let mut words = [u64::MAX; 2];
+    // SAFETY: a zeroed status is valid, and there is room for either kind of `timespec`.
+    unsafe {
+        alsa_sys::snd_pcm_status_get_htstamp(status.as_ptr().cast(), words.as_mut_ptr().cast());
+    }
+    size_of::<u64>() * words.iter().filter(|word| **word != u64::MAX).count()
+}
+
 /// The cards that this user may use.
 pub fn cards() -> Vec<Card> {
     let describe = |card: alsa::Card| {
@@ -141,6 +160,12 @@ fn level_of(control: &Selem<'_>) -> MixerLevel {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn measured_timestamp_has_the_size_that_the_bindings_declare() {
+        assert_eq!(timestamp_bytes(), size_of::<alsa_sys::snd_htimestamp_t>());
+        assert!(!has_wider_time());
+    }
 
     #[test]
     fn default_that_names_a_card_a_server_or_a_sink_is_the_users_own() {
