@@ -163,6 +163,7 @@ look() {
     fi
     [ "$level" != figures ] || { has snapserver && has snapclient; } || need Snapcast "snapserver snapclient" - - -
     [ "$level" != figures ] || has ethtool || need ethtool ethtool ethtool ethtool - # the mock Wi-Fi turns off offloading
+    [ "$level" != figures ] || has firefox-esr || need Firefox firefox-esr - - -
     [ "$level" != figures ] || has tc || need tc iproute2 iproute-tc iproute2 -
     [ "$level" != figures ] || has valgrind || need valgrind valgrind valgrind valgrind -
     [ "$level" = release-check ] || return 0
@@ -260,7 +261,8 @@ look
 [ "$level" != lint ] || "$(dirname "$0")/python-env.sh" lint
 [ "$level" != release-check ] || "$(dirname "$0")/python-env.sh" home-assistant
 case $level in test-lan | test-box | figures | release-check)
-    cargo nextest show-config version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
+    # Later versions need a newer Rust than 1.88.
+    cargo nextest show-config version >/dev/null 2>&1 || cargo install --locked --version 0.9.114 cargo-nextest >&2 ||
         stop "cargo-nextest is missing or too old: install it as https://nexte.st describes" ;;
 esac
 [ "$level" != release-check ] || install_schemathesis || stop "could not install schemathesis: see the messages above"

@@ -21,6 +21,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$PWD"
+      # Without this target, Debian's compiler would check the code for Windows, and its version moves.
+      - run: rustup target add x86_64-pc-windows-gnu
       # uv fetches the Python that `make lint` needs.
       - uses: astral-sh/setup-uv@v7
       # Caches the compiled dependencies and cargo-nextest.
