@@ -21,6 +21,7 @@ import { playlistRow } from './saved.js';
  * @typedef {keyof Items} Kind
  * @typedef {{ [K in Kind as `${K}s`]?: Items[K][] }} Found
  * @typedef {(kind: Kind, item: Items[Kind]) => unknown} OnPick
+ * @typedef {{ items: Items[Kind][], view: View }} Section
  */
 
 /** The best songs come early, but the endless rest of them must not bury the other results. */
@@ -49,7 +50,7 @@ const version = () => JSON.stringify([state.site.library.revision, state.site.pl
 function Matches({ query, onPick }) {
   const { list, footer } = useList(get('library/search', { q: query }), ['songs'], version());
   if (!list) return footer;
-  const sections = onPick ? pickingSections(list, onPick) : browsingSections(list, query);
+  const sections = exactFirst(onPick ? pickingSections(list, onPick) : browsingSections(list, query), query);
   if (sections.some(Boolean)) return [sections, footer];
   const help = state.site.library.scanning ? t('Scanning the folders. More songs may appear.') : t('Try fewer or shorter words.');
   return empty('search', t('Nothing found'), help);
@@ -60,19 +61,40 @@ function Suggestions({ onPick }) {
   const saved = useList(get('playlists'), ['playlists'], version());
   const top = useLibrary(get('library/folders', { path: '' }), 'folders');
   return [
-    pickingSections({ playlists: saved.list?.playlists }, onPick),
+    pickingSections({ playlists: saved.list?.playlists }, onPick).map(viewOf),
     saved.list && saved.footer,
-    pickingSections({ radios: state.site.radios, folders: top.list?.folders }, onPick),
+    pickingSections({ radios: state.site.radios, folders: top.list?.folders }, onPick).map(viewOf),
     // A folder's songs follow its subfolders, and are not listed here.
     !top.list?.songs.length && top.footer,
   ];
 }
 
-/** @type {<T>(title: string, items: T[] | undefined, draw: (items: T[]) => View) => View} */
-const section = (title, items, draw) =>
-  items?.length ? html`<section key=${title} class="results" aria-label=${title}><h2>${title}</h2>${draw(items)}</section>` : null;
+/** @param {Section} section */
+const viewOf = section => section.view;
 
-/** @type {<T>(title: string, items: T[] | undefined, rowOf: (item: T, index: number) => View) => View} */
+/** @param {Items[Kind]} item */
+function nameOf(item) {
+  if ('name' in item) return item.name;
+  return 'title' in item ? (item.title ?? null) : String(item.year);
+}
+
+/**
+ * Draws the sections that have an exact match before the others. The last section stays last, because it is endless.
+ * @param {Section[]} sections
+ * @param {string} query
+ */
+function exactFirst(sections, query) {
+  const exact = sections.slice(0, -1).filter(({ items }) => items.some(item => isSameName(nameOf(item), query)));
+  return [...exact, ...sections.filter(section => !exact.includes(section))].map(viewOf);
+}
+
+/** @type {<T extends Items[Kind]>(title: string, items: T[] | undefined, draw: (items: T[]) => View) => Section} */
+const section = (title, items = [], draw) => ({
+  items,
+  view: items.length ? html`<section key=${title} class="results" aria-label=${title}><h2>${title}</h2>${draw(items)}</section>` : null,
+});
+
+/** @type {<T extends Items[Kind]>(title: string, items: T[] | undefined, rowOf: (item: T, index: number) => View) => Section} */
 const rows = (title, items, rowOf) => section(title, items, items => html`<ul class="columns">${items.map(rowOf)}</ul>`);
 
 /**
@@ -84,20 +106,20 @@ function browsingSections({ playlists, radios, folders, albums, artists = [], ge
   const others = artists.filter(artist => !first.includes(artist));
   const isFile = (/** @type {string} */ name) => !state.site.playlists.some(saved => isSameName(saved.name, name));
   const groups = [
-    !isGuest() && rows('Folders', folders, folderRow),
+    rows('Folders', isGuest() ? [] : folders, folderRow),
     rows(first.length ? t('More artists') : t('Artists'), others, artist => groupRow('artist', artist)),
     rows(t('Genres'), genres, genre => groupRow('genre', genre)),
     rows(t('Years'), years, ({ year, songs }) => groupRow('year', { name: String(year), songs })),
     section(t('Albums'), albums, albumGrid),
   ];
-  const best = groups.some(Boolean) ? BEST_SONGS : Infinity;
+  const best = groups.some(viewOf) ? BEST_SONGS : 0;
   return [
     rows(t('Artists'), first, artist => groupRow('artist', artist)),
     rows(t('Playlists'), playlists, playlist => playlistRow({ ...playlist, read_only: isFile(playlist.name) })),
-    isStaff() && rows('Radios', radios, radioRow),
+    rows('Radios', isStaff() ? radios : [], radioRow),
     section(t('Songs'), songs.slice(0, best), songList),
     ...groups,
-    section(t('More songs'), songs.slice(best), songList),
+    section(best ? t('More songs') : t('Songs'), songs.slice(best), songList),
   ];
 }
 
