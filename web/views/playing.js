@@ -1,9 +1,11 @@
 // The Playing tab: the current song, the queue, and what this device can do: listen, upload and share.
 
+import { signIn } from '../model/events.js';
 import { t } from '../model/language.js';
 import { setEarlier, toggleListening } from '../model/listening.js';
 import { shownQueue } from '../model/queue.js';
 import { client } from '../model/session.js';
+import { password } from '../model/signing.js';
 import { shownStation, showsOwnStation } from '../model/stations.js';
 import { isGuest, isStaff, state, update } from '../model/store.js';
 import { html } from '../vendor.js';
@@ -65,6 +67,11 @@ function viewerNotice() {
   return html`<p id="viewer" class="note">You can only look and listen, because ${why}</p>`;
 }
 
+function signInButton() {
+  if (!isStaff()) return button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' });
+  return Boolean(password) && button('key', 'Sign out', () => signIn(''), { id: 'sign-out', class: 'plain more' });
+}
+
 export function Playing() {
   const queue = shownQueue();
   return html`<div class="playing">
@@ -79,11 +86,7 @@ export function Playing() {
     </div>
     <div>
       <${QueueList} queue=${queue} />
-      ${
-        !isStaff() &&
-        state.hasPassphrase &&
-        button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' })
-      }
+      ${state.hasPassphrase && signInButton()}
     </div>
   </div>`;
 }

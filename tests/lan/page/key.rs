@@ -58,6 +58,21 @@ fn password_is_typed_once_never_sent_and_carried_to_another_node() {
 }
 
 #[test]
+fn signing_out_forgets_the_password() {
+    let station = locked();
+    let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
+    page.tap("Sign out");
+    page.wait("$('#lock') && !$('#wrong')");
+    page.reload();
+    page.wait("$('#lock') && !$('#wrong')");
+
+    station.studio.run("site guests wishes").exits(0);
+    page.enter("#password", &format!("{}\n", printed(&station, "key page")));
+    page.tap("Sign out");
+    page.wait("$('#sign-in') && $('.invitation') && !$('#sign-out')");
+}
+
+#[test]
 fn qr_address_opens_the_page_and_its_blake3_matches() {
     let station = locked();
     let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
