@@ -4,6 +4,8 @@ import { now } from './browser.js';
 
 /** What a browser reports about a sound card in its first moments is wrong. */
 const SETTLED_S = 0.3;
+/** Safari reports the output's latency only since 18.4. */
+const USUAL_LATENCY_S = 0.04;
 
 /** The station's clock, estimated as in NTP from the recent reading with the shortest round trip. */
 export class StationClock {
@@ -28,7 +30,10 @@ export class StationClock {
   }
 }
 
-/** The sound card's clock. Chromium reports a sawtooth that is one buffer high, and whose top agrees with a recording. */
+/**
+ * The sound card's clock. Its readings form a sawtooth that is one buffer high, and whose top agrees with a recording.
+ * `getOutputTimestamp` is of no use, because only Chromium includes the output's latency in it.
+ */
 export class CardClock {
   /** @type {number[]} */
   #readings = [];
@@ -43,9 +48,7 @@ export class CardClock {
    */
   read(context) {
     if (context.state !== 'running' || context.currentTime < SETTLED_S) this.#readings = [];
-    const { contextTime, performanceTime = 0 } = context.getOutputTimestamp();
-    const heardS = context.currentTime - context.baseLatency - (context.outputLatency ?? 0.04);
-    const startMs = context.outputLatency && contextTime ? performanceTime - contextTime * 1000 : now() - heardS * 1000;
+    const startMs = now() - (context.currentTime - (context.outputLatency ?? USUAL_LATENCY_S)) * 1000;
     this.#readings = [...this.#readings.slice(-49), startMs];
     return [...this.#readings].sort((one, other) => one - other)[Math.floor(this.#readings.length * 0.9)];
   }

@@ -3,9 +3,8 @@
 /** @import { Decoder } from './player.js' */
 
 import { now, remember, sleep } from './browser.js';
-import { handOver } from './hand-over.js';
 import { t } from './language.js';
-import { fetchOnce, findNode, isVisiting, nodeOrigin, PROBE_MS, Refusal } from './node.js';
+import { fetchOnce, findNode, nodeOrigin, PROBE_MS, Refusal } from './node.js';
 import { Player, RATE } from './player.js';
 import { get, withUniqueUrl } from './requests.js';
 import { notify, state, update } from './store.js';
@@ -14,6 +13,10 @@ import { notify, state, update } from './store.js';
 
 /** Little is scheduled ahead, so that a skip is heard at once. The timers of a hidden page are slow, so it needs more. */
 const aheadMs = () => (document.hidden ? 8000 : 400);
+
+const REFUSED_MS = 1000;
+/** Whether the node has reported that its station has no sound to ask for. A hidden page gets no reports. */
+const isOffAir = () => !document.hidden && !state.site.stations.some(station => station.is_here && station.on_air);
 
 /** @type {Session | null} */
 let session = null;
@@ -24,7 +27,6 @@ export function toggleListening() {
   // A page that took over from another one starts suspended.
   if (session.context.state !== 'running') return session.context.resume();
   stopListening();
-  if (isVisiting()) handOver(nodeOrigin());
 }
 
 /** @param {number} earlierMs */
@@ -100,10 +102,16 @@ async function repeat(own, work, pauseMs) {
       await work();
     } catch (error) {
       // A hidden page has no event stream that would notice the loss.
-      if (!(error instanceof Refusal)) await findNode();
+      await (error instanceof Refusal ? awaitMusic(own) : findNode());
     }
     await sleep(pauseMs());
   }
+}
+
+/** @param {Session} own */
+async function awaitMusic(own) {
+  do await sleep(REFUSED_MS);
+  while (session === own && isOffAir());
 }
 
 /**

@@ -155,29 +155,40 @@ fn microphone_to_loudspeaker(input: &str, buffer_ms: usize) {
 
 #[test]
 #[ignore = "measured by make figures"]
-fn browser_beside_listen() {
-    let pair = in_a_browser::Pair::start();
+fn chromium_beside_listen() {
+    let pair = in_a_browser::Pair::in_chromium();
     pair.set_slider(0);
     let apart_ms = pair.distances_ms(0, 25);
     pair.set_slider(200);
     let ahead_ms = pair.distances_ms(200, 5);
-    Figure {
-        topic: Topic::Sync,
-        what: "Offset between a browser (\"Listen here\") and `listen`".into(),
-        unit: "ms",
-        values: comparable(apart_ms),
-        compared_with: Vec::new(),
-        goal: Some(Goal::AtMost(10.0)),
-        method: "Headless Chromium and `listen` play noise on two channels of one PulseAudio null sink. The offset is found by \
-                 correlation twice a second for 25 s."
-            .into(),
-    }
-    .record();
+    record_browser("Chromium", apart_ms);
     let ahead = percentile(&ahead_ms, 50.0);
     assert!(
         (ahead - 200.0).abs() <= 10.0,
         "the slider moved the browser by {ahead} ms"
     );
+}
+
+#[test]
+#[ignore = "measured by make figures"]
+fn firefox_beside_listen() {
+    let pair = in_a_browser::Pair::in_firefox();
+    record_browser("Firefox", pair.distances_ms(0, 25));
+}
+
+fn record_browser(name: &str, apart_ms: Vec<f64>) {
+    Figure {
+        topic: Topic::Sync,
+        what: format!("Offset between {name} (\"Listen here\") and `listen`"),
+        unit: "ms",
+        values: comparable(apart_ms),
+        compared_with: Vec::new(),
+        goal: Some(Goal::AtMost(10.0)),
+        method: "The headless browser and `listen` play noise on two channels of one PulseAudio null sink. The offset is found by \
+                 correlation twice a second for 25 s."
+            .into(),
+    }
+    .record();
 }
 
 /// Leaves out the windows in which two recordings did not match, after checking that they are few.

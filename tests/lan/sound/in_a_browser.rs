@@ -1,19 +1,32 @@
-//! "Listen here": the web page plays the station in Chromium, beside a `listen`.
+//! "Listen here": the web page plays the station in a browser, beside a `listen`.
+
+use std::fs;
 
 use nix::sys::signal::Signal;
 use testkit::measure::percentile;
 use testkit::sound::tone;
-use testkit::{Process, Studio, wait_until};
+use testkit::{Process, Studio, require, wait_until};
 
 use super::desk::{Desk, behind_ms, noise};
 use crate::page::browser::Browser;
 use crate::sources::signal::{card, levels};
 use testkit::sound_server::RATE;
 
+/// Firefox's preferences. It plays without a tap, reaches the test's sound server, and sends its own requests to a proxy that is not there.
+const FIREFOX_PREFERENCES: &str = r#"
+    user_pref("media.autoplay.default", 0);
+    user_pref("media.cubeb.sandbox", false);
+    user_pref("network.proxy.type", 1);
+    user_pref("network.proxy.socks", "127.0.0.1");
+    user_pref("network.proxy.socks_port", 1);
+    user_pref("network.proxy.socks5_remote_dns", true);
+    user_pref("network.proxy.failover_direct", false);
+"#;
+
 /// A browser on a busy machine takes its time to catch up with the room, so the test waits for each state.
 #[test]
 fn chromium_plays_with_the_room_and_the_slider_makes_it_earlier() {
-    let pair = Pair::start();
+    let pair = Pair::in_chromium();
     for earlier_ms in [0, 200] {
         pair.set_slider(earlier_ms);
         wait_until(&format!("the browser is {earlier_ms} ms ahead"), || {
@@ -25,26 +38,16 @@ fn chromium_plays_with_the_room_and_the_slider_makes_it_earlier() {
 }
 
 /// A room and its page, both playing noise. The fields are dropped in this order.
-pub(super) struct Pair {
-    phone: Browser,
+pub(super) struct Pair<Phone> {
+    phone: Phone,
     _nodes: [Process; 2],
     desk: Desk,
     _studio: Studio,
 }
 
-impl Pair {
-    pub(super) fn start() -> Pair {
-        let studio = Studio::new();
-        let desk = Desk::start();
-        noise(&studio, "music.wav", 20);
-        let sender = studio.start("send music.wav --loop --buffer 1s");
-        let (room, phone) = listen_here(&studio, &desk);
-        Pair {
-            phone,
-            _nodes: [room, sender],
-            desk,
-            _studio: studio,
-        }
+impl Pair<Browser> {
+    pub(super) fn in_chromium() -> Pair<Browser> {
+        Pair::start(listen_at)
     }
 
     /// Moves the slider that makes the browser play earlier, and gives it a second to do so.
@@ -54,6 +57,28 @@ impl Pair {
         );
         self.phone.run(&script);
         self.desk.record(1);
+    }
+}
+
+impl Pair<Process> {
+    pub(super) fn in_firefox() -> Pair<Process> {
+        Pair::start(listen_in_firefox)
+    }
+}
+
+impl<Phone> Pair<Phone> {
+    fn start(listen: fn(&Studio, &Desk, &str) -> Phone) -> Pair<Phone> {
+        let studio = Studio::new();
+        let desk = Desk::start();
+        noise(&studio, "music.wav", 20);
+        let sender = studio.start("send music.wav --loop --buffer 1s");
+        let room = desk.node(&studio, 1, "listen");
+        Pair {
+            phone: listen(&studio, &desk, &room.page()),
+            _nodes: [room, sender],
+            desk,
+            _studio: studio,
+        }
     }
 
     /// The distances between browser and room over the next seconds, if the browser is about `earlier_ms` ahead.
@@ -127,6 +152,28 @@ fn live_sound_with_a_short_buffer_plays_late_and_the_page_reports_it() {
     assert!(heard > 125, "{heard} of 250 frames");
 }
 
+#[test]
+fn listening_page_asks_for_nothing_until_music_is_on() {
+    let studio = Studio::new();
+    let desk = Desk::start();
+    let room = desk.node(&studio, 1, "listen");
+    let phone = Browser::open_with(desk.client("chromedriver", 2), &studio.dir, &room.page());
+    phone.shows("#title", &["Nothing is playing"]);
+    phone.run(
+        "const original = fetch;
+         window.asked = 0;
+         window.fetch = (url, options) => (asked += /v1.(time|sound)/.test(url), original(url, options))",
+    );
+    phone.click("#here");
+    phone.wait("asked");
+    desk.record(3);
+    assert_eq!(phone.run("return asked"), 1);
+
+    studio.tone("music.wav", 30_000, 400.0);
+    let _sender = studio.start("send music.wav --loop --buffer 1s");
+    wait_for_sound(&desk);
+}
+
 /// Starts a room on the second sink and its page on the third, and waits until the page plays.
 fn listen_here(studio: &Studio, desk: &Desk) -> (Process, Browser) {
     let room = desk.node(studio, 1, "listen");
@@ -142,10 +189,36 @@ fn listen_at(studio: &Studio, desk: &Desk, url: &str) -> Browser {
     let phone = Browser::open_with(driver, &studio.dir, url);
     phone.wait("['music', 'Live'].includes($('#title').textContent)");
     phone.click("#here");
+    wait_for_sound(desk);
+    phone
+}
+
+/// Like [`listen_at`]. Debian has no WebDriver for Firefox, so the address starts the sound, as that of a page which has moved does.
+fn listen_in_firefox(studio: &Studio, desk: &Desk, url: &str) -> Process {
+    require("firefox-esr");
+    let profile = studio.path("firefox");
+    fs::create_dir(&profile).unwrap();
+    fs::write(profile.join("user.js"), FIREFOX_PREFERENCES).unwrap();
+    let mut command = desk.client("nice", 2);
+    command.args([
+        "-n",
+        "-5",
+        "firefox-esr",
+        "--headless",
+        "--no-remote",
+        "--profile",
+    ]);
+    command.arg(&profile).arg(format!("{url}/#key=,here=0"));
+    command.env("HOME", &profile);
+    let firefox = Process::spawn(command);
+    wait_for_sound(desk);
+    firefox
+}
+
+fn wait_for_sound(desk: &Desk) {
     wait_until("the browser plays", || {
         desk.record(1)[2].iter().any(|value| *value > 0.05)
     });
-    phone
 }
 
 /// The number of frames in which this tone has at least half the level that it has on a mono sink.
