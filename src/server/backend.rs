@@ -7,6 +7,7 @@ use crate::api::handle::NodeHandle;
 use crate::features::library::service::SiteLibrary;
 use crate::features::station::news::NewsBoard;
 use lanradio_sys::wait::Waker;
+use lanradio_wire::NodeId;
 
 /// The servers' links to one node. Clones share them.
 #[derive(Clone, Debug)]
@@ -17,6 +18,8 @@ pub struct Backend {
     pub news: NewsBoard,
     /// The site's music.
     pub library: SiteLibrary,
+    /// The node's id in its site. Its id in a station changes whenever it is tuned to another one.
+    pub process: Option<NodeId>,
 }
 
 impl Backend {
@@ -27,6 +30,7 @@ impl Backend {
             node,
             news: NewsBoard::new(waker),
             library: SiteLibrary::default(),
+            process: None,
         };
         (backend, requests)
     }

@@ -148,6 +148,7 @@ export const texts = {
   'The connection was lost.': 'Die Verbindung wurde unterbrochen.',
   'No computer responded. Try again.': 'Kein Computer hat geantwortet. Versuche es noch einmal.',
   'Cannot reach {name}. Is this device on its Wi-Fi?': '{name} ist nicht erreichbar. Ist dieses Gerät im richtigen WLAN?',
+  'Cannot reach the computer that serves this page. Trying again…': 'Der Computer dieser Seite ist nicht erreichbar. Neuer Versuch läuft…',
   'The computer that served this page went offline. Switched to another computer.':
     'Der Computer dieser Seite ist offline. Ein anderer hat übernommen.',
   'Files not added yet: {count}. Choose them again.': 'Noch nicht hinzugefügte Dateien: {count}. Wähle sie erneut aus.',

@@ -148,6 +148,7 @@ export const texts = {
   'The connection was lost.': 'Se perdió la conexión.',
   'No computer responded. Try again.': 'Ningún equipo respondió. Inténtalo de nuevo.',
   'Cannot reach {name}. Is this device on its Wi-Fi?': 'No hay conexión con {name}. ¿Está este dispositivo en su wifi?',
+  'Cannot reach the computer that serves this page. Trying again…': 'No hay conexión con el equipo que sirve esta página. Reintentando…',
   'The computer that served this page went offline. Switched to another computer.':
     'El equipo que servía esta página se desconectó. Ahora se usa otro.',
   'Files not added yet: {count}. Choose them again.': 'Archivos sin añadir: {count}. Vuelve a elegirlos.',

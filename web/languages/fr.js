@@ -149,6 +149,8 @@ export const texts = {
   'The connection was lost.': 'La connexion a été perdue.',
   'No computer responded. Try again.': 'Aucun ordinateur n’a répondu. Réessayez.',
   'Cannot reach {name}. Is this device on its Wi-Fi?': 'Impossible de joindre {name}. Cet appareil est-il connecté à son Wi-Fi ?',
+  'Cannot reach the computer that serves this page. Trying again…':
+    'Impossible de joindre l’ordinateur qui sert cette page. Nouvelle tentative…',
   'The computer that served this page went offline. Switched to another computer.':
     'L’ordinateur qui servait cette page est hors ligne. Un autre a pris le relais.',
   'Files not added yet: {count}. Choose them again.': 'Fichiers non ajoutés : {count}. Sélectionnez-les à nouveau.',

@@ -8,6 +8,18 @@ import { choiceOf, shownStation } from './stations.js';
 import { choose, notify, state, update } from './store.js';
 import { withNote } from './text.js';
 
+const failoverText = () => t('The computer that served this page went offline. Switched to another computer.');
+
+/**
+ * Whether moving to another address would lose no command, form, message, upload or sound. A browser would not let the new page play
+ * without another tap. Uploads and sound do not count during an outage, which has stopped them anyway.
+ */
+export function mayMove() {
+  const hasMessage = state.toast && state.toast.text !== failoverText();
+  const isTransferring = state.listening || state.uploads.some(({ stage }) => stage !== 'done');
+  return !state.pending.length && !state.sheet && !hasMessage && (!isTransferring || Boolean(state.outage));
+}
+
 /**
  * Replaces this page with that of another node, because its own is gone.
  * @param {string} origin
@@ -47,5 +59,5 @@ export function takeHandOver() {
 /** @param {number} unsent How many uploads were lost. */
 export function reportFailover(unsent) {
   const lost = unsent > 0 ? t('Files not added yet: {count}. Choose them again.', { count: unsent }) : '';
-  notify(withNote(t('The computer that served this page went offline. Switched to another computer.'), lost));
+  notify(withNote(failoverText(), lost));
 }

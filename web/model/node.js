@@ -1,17 +1,19 @@
 // Requests to the node, and failover to another node.
 //
-// When its node is gone, the page normally moves to another node's address, so that reloading and every release keep working. A browser
-// would not let the new page play without another tap, though. So a page that plays stays open and visits the other node across origins,
-// which that node allows if the request has its id (see visitors.rs). Such requests have no custom headers, and so need no preflight.
+// When its node is gone, the page stays open and visits another node across origins, which that node allows if the request has its id
+// (see visitors.rs). Such requests have no custom headers, and so need no preflight. Once the page has nothing to lose, it moves to that
+// node's address, so that reloading and every release keep working.
 
-/** @import { ApiRequest, JsonRoute, ResponseOf, Route } from './request-types.js' */
+/** @import { ApiRequest, JsonRoute, ResponseOf, Route, StationRoute } from './request-types.js' */
+/** @import { Room } from './types.js' */
 
 import { sleep } from './browser.js';
-import { handOver, reportFailover } from './hand-over.js';
+import { handOver, mayMove, reportFailover } from './hand-over.js';
 import { refusalText, t } from './language.js';
-import { get } from './requests.js';
+import { get, withStation } from './requests.js';
 import { password, sign } from './signing.js';
-import { state, update } from './store.js';
+import { choiceOf, isOn, shownStation } from './stations.js';
+import { choose, state, update } from './store.js';
 
 /** @typedef {{ origin: string, id?: string }} Node `id` is set while the page is a visitor. */
 
@@ -21,6 +23,10 @@ export const PROBE_MS = 2000;
 const TIMEOUT_MS = 10000;
 /** The lowest rate that counts as progress, as on the node: 2 kB/s. */
 const MIN_BYTES_PER_MS = 2;
+/** The pause between two probes of a node. */
+const RETRY_MS = 1000;
+/** How many probes in a row a node must answer before the page moves there. Computers that share a switch go off one after the other. */
+const STEADY_PROBES = 4;
 export const USUAL_PORT = 7777;
 
 /** A response with an error status. */
@@ -38,8 +44,13 @@ export class Refusal extends Error {
   }
 }
 
-/** @type {Node} */
-let current = { origin: location.origin };
+/** The node that served the page. @type {Node} */
+const home = { origin: location.origin };
+let current = home;
+/** Set at the first failure of a node. @type {Promise<void> | undefined} */
+let move;
+/** How many calls that change something are under way. */
+let openWrites = 0;
 /** @type {Promise<void> | null} */
 let search = null;
 
@@ -54,7 +65,7 @@ export const nodeOrigin = () => current.origin;
  * @param {ApiRequest} request
  * @param {{ node?: Node, signal?: AbortSignal }} options
  */
-export async function urlOf(request, { node = current, signal = AbortSignal.timeout(TIMEOUT_MS) } = {}) {
+export async function urlOf(request, { node = current, signal = stallTimer(TIMEOUT_MS).signal } = {}) {
   const at = (/** @type {string} */ path) =>
     new URL(node.id ? `${path}${path.includes('?') ? '&' : '?'}node=${node.id}` : path, node.origin);
   if (!state.hasPassphrase || !password) return at(request.path).href;
@@ -99,9 +110,18 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   // The site's name can pass to another node between the nonce and the request.
   if (response.status === 401 && (isCached || location.hostname === state.site.host_name)) response = await send();
   if (response.ok) return withProgress(response, timer.progress);
+  checkGateway(response);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const { code, error, side_effects } = (await response.json().catch(() => null)) ?? {};
   throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`), { code, side_effects });
+}
+
+/**
+ * Throws if a proxy has answered in place of a node that is gone. A node's own errors are JSON.
+ * @param {Response} response
+ */
+function checkGateway({ status, headers }) {
+  if (status >= 502 && !headers.get('content-type')?.includes('json')) throw new Error(t('The connection was lost.'));
 }
 
 /**
@@ -119,7 +139,7 @@ function withProgress(response, progress) {
  * @param {number} timeoutMs
  * @param {number} uploadMs
  */
-function stallTimer(timeoutMs, uploadMs) {
+function stallTimer(timeoutMs, uploadMs = 0) {
   const controller = new AbortController();
   const abort = () => controller.abort(new DOMException('The request has stalled.', 'TimeoutError'));
   let timer = setTimeout(abort, timeoutMs + uploadMs);
@@ -141,16 +161,30 @@ function stallTimer(timeoutMs, uploadMs) {
  * @returns {Promise<ResponseOf<R>>}
  */
 export async function call(request) {
-  for (let attempt = 0; attempt < 3; attempt++) {
-    try {
-      return await (await fetchOnce(request)).json();
-    } catch (error) {
-      if (error instanceof Refusal) throw error;
-      await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
+  const writes = request.method === 'POST' ? 1 : 0;
+  openWrites += writes;
+  try {
+    for (let attempt = 0; attempt < 3; attempt++) {
+      try {
+        return await (await fetchOnce(move ? withOwnStation(request) : request)).json();
+      } catch (error) {
+        if (error instanceof Refusal) throw error;
+        await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
+      }
     }
+  } finally {
+    openWrites -= writes;
   }
   throw new Refusal(503, t('No computer responded. Try again.'));
 }
+
+/**
+ * Names the station that a request was made for, because the node that it now goes to may be tuned to another one.
+ * @template {Route} R
+ * @param {ApiRequest<R>} request
+ */
+const withOwnStation = request =>
+  request.station === undefined ? request : withStation(/** @type {ApiRequest<R & StationRoute>} */ (request), request.station);
 
 /** Checks that the node is still there, and otherwise switches to another one. Resolves once a node answers. */
 export function findNode() {
@@ -162,36 +196,79 @@ export function findNode() {
   return search;
 }
 
+/** Loads the page again, as soon as a node answers. */
+export async function reload() {
+  await findNode();
+  if (isVisiting()) handOver(current.origin);
+  else location.reload();
+}
+
 async function failOver() {
   const name = state.site.name ?? state.peers.find(peer => peer.is_here)?.name ?? location.host;
-  const peers = state.peers.flatMap(({ page, id, is_here }) => (page && !is_here ? { origin: new URL(page).origin, id } : []));
-  const elsewhere = otherPages().map(page => ({ origin: new URL(page).origin }));
-  while (!(await firstOf([current], isVisiting() ? admitsVisit : answers))) {
-    const host = state.listening?.isRunning && (await firstOf(peers, admitsVisit));
-    if (host) {
-      current = host;
-      return reportFailover(0);
-    }
-    const other = (await firstOf(peers, answers)) ?? (await firstOf(isVisiting() ? [current, ...elsewhere] : elsewhere, answers));
-    if (other) {
-      handOver(other.origin);
-      await new Promise(() => {});
-    }
-    update({ outage: t('Cannot reach {name}. Is this device on its Wi-Fi?', { name }) });
-    await sleep(1000);
+  while (!(await firstOf([current], admits))) {
+    move ??= moveWhenIdle();
+    const { near, far } = otherNodes();
+    // An upload joins the queue of the node's own station.
+    const isUploading = state.uploads.some(({ stage }) => stage === 'waiting');
+    const host = (await firstOf(near, admits)) ?? (isUploading ? null : await firstOf(far, admits));
+    if (host) return switchTo(host);
+    update({
+      outage: isSecure()
+        ? t('Cannot reach the computer that serves this page. Trying again…')
+        : t('Cannot reach {name}. Is this device on its Wi-Fi?', { name }),
+    });
+    await sleep(RETRY_MS);
   }
 }
 
-/** The pages of other stations, and of rooms that are on none. The site gives only the address of a room, so its port is a guess. */
-function otherPages() {
-  const { stations, rooms } = state.site;
-  const addresses = rooms
-    .flatMap(room => room.speakers)
-    .flatMap(({ address }) => (address && !/^127\.|^::1$|^fe80/.test(address) ? address : []));
-  return [
-    ...stations.flatMap(({ page, is_here }) => (page && !is_here ? page : [])),
-    ...addresses.map(address => `http://${address.includes(':') ? `[${address}]` : address}:${USUAL_PORT}`),
-  ];
+/** @param {Node} host */
+function switchTo(host) {
+  const station = shownStation();
+  if (station && !state.chosen) choose(choiceOf(station.name));
+  current = host;
+  reportFailover(0);
+}
+
+/** Moves to the visited node. If none admits a visit, as after a restart has changed their ids, it moves to any page that answers. */
+async function moveWhenIdle() {
+  const isIdle = () => !openWrites && mayMove();
+  for (;;) {
+    await sleep(RETRY_MS);
+    const node = isIdle() && (await firstOf(destinations(), staysUp));
+    if (node && isIdle() && destinations().some(({ origin }) => origin === node.origin)) return handOver(node.origin);
+  }
+}
+
+/** @returns {Node[]} */
+function destinations() {
+  if (!state.outage) return isVisiting() ? [current] : [];
+  const { rooms, stations } = state.site;
+  // The port that the site reports for another room changes at each start.
+  const atUsualPort = (/** @type {string} */ page) => Object.assign(new URL(page), { port: USUAL_PORT }).href;
+  // On the loopback interface, the usual port may belong to another site.
+  const speakers = rooms.flatMap(room => room.speakers).filter(({ address }) => !address?.startsWith('127.'));
+  const pages = speakers.map(({ page }) => page && atUsualPort(page));
+  const nodes = [...pages, ...stations.map(({ page }) => page)].flatMap(page => nodeAt(page));
+  return nodes.filter(({ origin }) => origin !== home.origin);
+}
+
+/** A browser lets a page that came over HTTPS reach no plain HTTP, and the user has chosen that address for a reason. */
+const isSecure = () => location.protocol === 'https:';
+
+/** @type {(page: string | null | undefined, id?: string | null) => Node[]} */
+const nodeAt = (page, id) => (page && !isSecure() ? [{ origin: new URL(page).origin, id: id ?? undefined }] : []);
+
+/** The nodes that could take the place of the current one. The `near` ones are tuned to its station. */
+function otherNodes() {
+  const { rooms, stations } = state.site;
+  const own = stations.find(station => station.is_here);
+  const ownPage = state.peers.find(peer => peer.is_here)?.page;
+  const nodesOf = (/** @type {Room[]} */ rooms) =>
+    rooms.flatMap(room => room.speakers).flatMap(({ page, node }) => (node && page !== ownPage ? nodeAt(page, node) : []));
+  const peers = state.peers.flatMap(({ page, id, is_here }) => (is_here ? [] : nodeAt(page, id)));
+  const tuned = rooms.filter(room => own && isOn(room, own.name));
+  const others = rooms.filter(room => !tuned.includes(room));
+  return { near: [...peers, ...nodesOf(tuned)], far: [...(isVisiting() ? [home] : []), ...nodesOf(others)] };
 }
 
 /**
@@ -202,15 +279,27 @@ function otherPages() {
 const firstOf = (nodes, probe) => Promise.any(nodes.map(node => probe(node).then(() => node))).catch(() => null);
 
 /**
- * Any response will do. It asks for a picture, because browsers block most other responses from another origin.
+ * Any response of the node will do. It asks for a picture, because browsers block most other responses from another origin.
  * @param {Node} node
  */
 const answers = ({ origin }) =>
   fetch(origin + get('/qr.svg', { address: new URL(origin).host }).path, {
     mode: 'no-cors',
     cache: 'no-store',
-    signal: AbortSignal.timeout(PROBE_MS),
-  });
+    signal: stallTimer(PROBE_MS).signal,
+  }).then(checkGateway);
 
 /** @param {Node} node */
-const admitsVisit = node => answers(node).then(() => fetchOnce(get('rooms'), { node }));
+async function admits(node) {
+  await answers(node);
+  if (node.id) await fetchOnce(get('me'), { node });
+}
+
+/** @param {Node} node */
+async function staysUp(node) {
+  await answers(node);
+  for (let probes = 1; probes < STEADY_PROBES; probes++) {
+    await sleep(RETRY_MS);
+    await answers(node);
+  }
+}

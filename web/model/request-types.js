@@ -73,9 +73,10 @@
  */
 
 /**
- * A request that requests.js has built. `path` starts at the root, and includes the query.
+ * A request that requests.js has built. `path` starts at the root, and includes the query. `station` is the name of the
+ * node's own station, if the request is meant for that.
  * @template {Route} [R=Route]
- * @typedef {{ route: R, method: 'GET' | 'POST', path: string, body?: object, file?: Blob }} ApiRequest
+ * @typedef {{ route: R, method: 'GET' | 'POST', path: string, body?: object, file?: Blob, station?: string | null }} ApiRequest
  */
 
 export {};

@@ -88,5 +88,7 @@ export const queueTopic = () => (showsOwnStation() ? 'queue' : 'otherQueue');
  * @param {ApiRequest<R>} request
  * @param {{ name: string | null, is_here?: boolean } | undefined} station
  */
-export const toStation = (request, station = shownStation()) =>
-  !station || station.is_here ? request : withStation(request, station.name);
+export function toStation(request, station = shownStation()) {
+  if (!station) return request;
+  return station.is_here ? { ...request, station: station.name } : withStation(request, station.name);
+}

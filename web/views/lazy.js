@@ -2,15 +2,14 @@
 
 /** @import { View } from '../vendor.js' */
 
-import { handOver } from '../model/hand-over.js';
-import { isVisiting, nodeOrigin } from '../model/node.js';
+import { reload } from '../model/node.js';
 import { update } from '../model/store.js';
 import { html, useEffect } from '../vendor.js';
 import { button } from './parts.js';
 
 /** A browser does not try a failed import again, and the node may have another release by now. */
 const Failure = () => html`<p class="hint" role="alert">This tab could not be loaded.</p>
-  ${button(null, 'Reload the page', () => (isVisiting() ? handOver(nodeOrigin()) : location.reload()), { class: 'more' })}`;
+  ${button(null, 'Reload the page', reload, { class: 'more' })}`;
 
 /** @param {() => Promise<{ Tab: () => View }>} importModule */
 function lazyTab(importModule) {

@@ -43,6 +43,7 @@ impl Servers {
     ) -> Result<Servers, AppError> {
         let (mut handle, requests) = Backend::new(transport.system.waiter.waker());
         handle.library = library;
+        handle.process = Some(transport.node);
         let admits_guests = remotes.control != Control::Key;
         handle.node = handle
             .node

@@ -18,6 +18,7 @@ use crate::features::library::service::SiteLibrary;
 use crate::features::station::news::NewsBoard;
 use crate::server::backend::Backend;
 use lanradio_sys::random::RandomError;
+use lanradio_wire::NodeId;
 
 /// Responds to the HTTP requests for one node. Clones share their state.
 #[derive(Clone)]
@@ -27,6 +28,7 @@ pub(crate) struct HttpService {
     pace: Arc<RateLimiter>,
     news: NewsBoard,
     library: SiteLibrary,
+    process: Option<NodeId>,
 }
 
 impl HttpService {
@@ -47,6 +49,7 @@ impl HttpService {
             pace: Arc::default(),
             news: backend.news,
             library: backend.library,
+            process: backend.process,
         })
     }
 
@@ -65,6 +68,7 @@ impl HttpService {
         extensions.insert(Arc::clone(&self.pace));
         extensions.insert(self.news.clone());
         extensions.insert(self.library.clone());
+        extensions.insert(self.process);
         let Ok(response) = TowerToHyperService::new(ROUTER.clone()).call(request).await;
         response
     }

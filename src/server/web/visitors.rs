@@ -1,8 +1,8 @@
 //! Cross-origin requests from a web page whose own node is gone.
 //!
-//! A page that is playing the station cannot move to another node's address, because the browser would silence it there. It stays open and
-//! sends its requests to the other node, with that node's id in the parameter `node`. The id is random and only the API reveals it, so it
-//! serves as a CSRF token: a foreign web site cannot know it. Everything else about access control applies as usual.
+//! A page that moved to another node's address at once would lose its pending commands, and the browser would silence it there. It stays
+//! open and sends its requests to the other node, with that node's id in the parameter `node`. The id is random and only the API reveals
+//! it, so it serves as a CSRF token: a foreign web site cannot know it. Everything else about access control applies as usual.
 
 use axum::Extension;
 use axum::body::Body;
@@ -15,6 +15,7 @@ use crate::api::http::client::RouteClient;
 use crate::features::station::news::Rooms;
 use crate::features::station::request::GetRooms;
 use crate::network::http_client::NONCE;
+use lanradio_wire::NodeId;
 
 /// Lets the page read the timestamps from which it estimates the station's clock.
 const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-origin");
@@ -23,6 +24,7 @@ const TIMING_ALLOW_ORIGIN: HeaderName = HeaderName::from_static("timing-allow-or
 pub(super) async fn allow(
     client: RouteClient,
     Extension(access): Extension<Access>,
+    Extension(process): Extension<Option<NodeId>>,
     mut request: Request<Body>,
     next: Next,
 ) -> Response {
@@ -32,7 +34,7 @@ pub(super) async fn allow(
         (None, _) | (_, Access::Refused) => false,
         // A request without the key must not reach the node's thread, and a nonce is no secret.
         (Some(_), Access::Public) => uri.path() == NONCE,
-        (Some(id), _) => is_own_id(&client, id).await,
+        (Some(id), _) => is_own_id(&client, process, id).await,
     };
     let origin = is_visitor.then(|| request.headers_mut().remove(header::ORIGIN));
     let mut response = next.run(request).await;
@@ -45,7 +47,11 @@ pub(super) async fn allow(
     response
 }
 
-async fn is_own_id(client: &RouteClient, id: &str) -> bool {
+/// Whether `id` is this node's, in its site or in its station.
+async fn is_own_id(client: &RouteClient, process: Option<NodeId>, id: &str) -> bool {
+    if process.is_some_and(|process| process.to_string() == id) {
+        return true;
+    }
     let Ok(Rooms { rooms }) = client.call(GetRooms).await else {
         return false;
     };

@@ -3,6 +3,7 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
+use std::process::Command;
 
 use serde_json::Value;
 use testkit::sound::{tone, wav};
@@ -92,6 +93,37 @@ fn passwords_work_behind_nginx() {
 }
 
 #[test]
+fn page_behind_https_stays_and_retries_while_its_node_is_down() {
+    let lan = Lan::new(2);
+    let bar = room(&lan);
+    let _terrace = listener(&lan, 1, "terrace", "");
+    let [key, certificate] = ["key.pem", "certificate.pem"].map(|name| lan.path(name));
+    let request = format!("req -x509 -newkey rsa:2048 -nodes -subj /CN={NAME}");
+    let files = ["-keyout", &key, "-out", &certificate];
+    testkit::run(Command::new("openssl").args(request.split(' ')).args(files));
+    let _nginx = nginx_with(
+        &lan,
+        &format!("listen 443 ssl; ssl_certificate {certificate}; ssl_certificate_key {key};"),
+    );
+    let (dir, ip) = (lan.dir.to_path_buf(), lan.hosts[0].ip);
+    let page = lan.hosts[1].enter(move || {
+        let page = Browser::open(&dir, "about:blank");
+        let ignore = serde_json::json!({ "ignore": true });
+        page.devtools("Security.setIgnoreCertificateErrors", &ignore);
+        page.visit(&format!("https://{ip}/#/rooms"));
+        page.wait("window.isSamePage = $('main').textContent.includes('terrace')");
+        bar.kill();
+        let outage = "Cannot reach the computer that serves this page. Trying again…";
+        page.shows("#outage", &[outage]);
+        page
+    });
+    let _bar = listener(&lan, 0, "bar", "");
+    lan.hosts[1].enter(move || {
+        page.wait("window.isSamePage && !$('#outage')");
+    });
+}
+
+#[test]
 fn own_name_works_in_a_search_domain_that_arrives_after_the_start() {
     let lan = Lan::new(2);
     let settings = lan.path("resolv.conf");
@@ -158,8 +190,14 @@ fn room(lan: &Lan) -> Process {
 
 /// Starts nginx on the first host, with the manual's `server` block and otherwise its defaults.
 fn nginx(lan: &Lan) -> Process {
+    nginx_with(lan, "")
+}
+
+/// Like [`nginx`], with further directives in the `server` block.
+fn nginx_with(lan: &Lan, directives: &str) -> Process {
     let (_, rest) = MANUAL.split_once("```nginx\n").unwrap();
     let (server, _) = rest.split_once("```").unwrap();
+    let server = server.replace("listen 80;", &format!("listen 80; {directives}"));
     let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
         .map(|kind| format!("{kind}_temp_path {};", lan.path(kind)))
         .concat();

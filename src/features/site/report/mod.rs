@@ -156,6 +156,8 @@ pub struct Speaker {
     pub address: Option<IpAddr>,
     /// The web page and API of its computer; `None` if it is offline, or other computers cannot reach it.
     pub page: Option<String>,
+    /// The id with which a page from another address may use `page`, as the parameter `node`; `None` if it is offline.
+    pub node: Option<String>,
     /// Its volume.
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
@@ -382,6 +384,7 @@ impl Speaker {
             version: speaker.version.as_deref().map(sanitize),
             address: speaker.node.map(|node| node.addr.unwrap_or(own_page).ip()),
             page: speaker.node.and_then(|node| page_of(node, own_page)),
+            node: speaker.node.map(|node| node.process.to_string()),
             volume_percent: Some(info.volume.percent),
             muted: info.volume.is_muted,
             max_volume_percent: info.max_volume,

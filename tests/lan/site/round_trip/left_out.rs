@@ -99,7 +99,7 @@ pub(super) const RESPONSES: List = &[
 /// Fields of responses that may differ, as `PATH#POINTER`.
 pub(super) const FIELDS: List = &[
     (
-        "site#/rooms/*/id site#/rooms/*/address site#/rooms/*/page rooms#/rooms/*/id rooms#/rooms/*/page me#/address",
+        "site#/rooms/*/id site#/rooms/*/address site#/rooms/*/page site#/rooms/*/node rooms#/rooms/*/id rooms#/rooms/*/page me#/address",
         "they belong to the computer",
     ),
     (
