@@ -30,10 +30,10 @@ export class StationClock {
   }
 }
 
-/**
- * The sound card's clock. Its readings form a sawtooth that is one buffer high, and whose top agrees with a recording.
- * `getOutputTimestamp` is of no use, because only Chromium includes the output's latency in it.
- */
+/** Only Chromium includes the output's latency in `getOutputTimestamp`. It rounds `outputLatency` to 8 ms, so that is no substitute. */
+const hasTrueTimestamps = () => /Chrome\//.test(navigator.userAgent);
+
+/** The sound card's clock. Its readings form a sawtooth that is one buffer high, and whose top agrees with a recording. */
 export class CardClock {
   /** @type {number[]} */
   #readings = [];
@@ -48,7 +48,9 @@ export class CardClock {
    */
   read(context) {
     if (context.state !== 'running' || context.currentTime < SETTLED_S) this.#readings = [];
-    const startMs = now() - (context.currentTime - (context.outputLatency ?? USUAL_LATENCY_S)) * 1000;
+    const { contextTime, performanceTime = 0 } = context.getOutputTimestamp();
+    const heardS = context.currentTime - (context.outputLatency ?? USUAL_LATENCY_S);
+    const startMs = hasTrueTimestamps() && contextTime ? performanceTime - contextTime * 1000 : now() - heardS * 1000;
     this.#readings = [...this.#readings.slice(-49), startMs];
     return [...this.#readings].sort((one, other) => one - other)[Math.floor(this.#readings.length * 0.9)];
   }

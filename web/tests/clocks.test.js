@@ -20,8 +20,14 @@ test('readings from before a sleep are dropped', () => {
   assert.equal(clock.offsetMs, 61000);
 });
 
-test('sound is heard one output latency after it is rendered', ({ mock }) => {
+test("only Chromium's timestamp is trusted to include the output's latency", ({ mock }) => {
   mock.method(performance, 'now', () => 5000);
-  assert.equal(new CardClock().read(partial({ state: 'running', currentTime: 2, outputLatency: 0.25, baseLatency: 0.02 })), 3250);
-  assert.equal(new CardClock().read(partial({ state: 'running', currentTime: 2 })), 3040);
+  const getOutputTimestamp = () => ({ contextTime: 1.5, performanceTime: 4500 });
+  const startMs = (/** @type {string} */ userAgent, /** @type {number | undefined} */ outputLatency) => {
+    Object.assign(navigator, { userAgent });
+    return new CardClock().read(partial({ state: 'running', currentTime: 2, outputLatency, baseLatency: 0.02, getOutputTimestamp }));
+  };
+  assert.equal(startMs('Chrome/108.0 Safari/537.36', 0.25), 3000);
+  assert.equal(startMs('Firefox/121.0', 0.25), 3250);
+  assert.equal(startMs('CriOS/108.0 Safari/604.1', undefined), 3040);
 });
