@@ -75,7 +75,7 @@ export function previous() {
   const at = queue.songs.findIndex(song => song.state === 'playing');
   // In a loop, the last song comes before the first. The page may not have that one, so the node has to find it.
   const isWrapping = at === 0 && isLoop(queue);
-  const { id } = queue.songs.slice(0, at).findLast(song => !song.unavailable) ?? queue.songs[at];
+  const { id } = queue.songs.filter((song, n) => n < at && !song.unavailable).at(-1) ?? queue.songs[at];
   switchSong(isWrapping ? post('previous') : post('play', { song: id }), id);
 }
 

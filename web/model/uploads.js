@@ -118,7 +118,7 @@ function readResponse(upload, text, status) {
 
 /**
  * @typedef {ResponseOf<'songs' | 'library/uploads/add'> | ErrorBody} Line
- * @typedef {{ [Field in KeyOfAny<Line>]?: Extract<Line, Record<Field, unknown>>[Field] }} MergedLines
+ * @typedef {{ [Field in KeyOfAny<Line>]?: Extract<Required<Line>, Record<Field, unknown>>[Field] }} MergedLines
  */
 
 /**
