@@ -5,7 +5,7 @@
 import { command } from './commands.js';
 import { call } from './node.js';
 import { get, post } from './requests.js';
-import { isOn, roomsLabel, roomsOn, stationName, toStation } from './stations.js';
+import { isOn, roomsLabel, roomsOn, stationName } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
 
@@ -131,12 +131,8 @@ export function volumeOfStation(site, station) {
     muted: roomsOf(site).every(room => room.muted),
     ...site.levels?.[lane],
   });
-  const requestFor = (/** @type {Level} */ level) =>
-    station.on_air
-      ? toStation(post('volume', { all: true, ...level }), station)
-      : post('site/volume', { station: station.name ?? '', ...level });
   const send = (/** @type {Level} */ change) =>
-    command(requestFor(change), {
+    command(post('site/volume', { station: station.name ?? '', ...change }), {
       lane,
       apply: (/** @type {SiteWithLevels} */ site) => {
         const before = levelOf(site);

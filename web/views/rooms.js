@@ -82,11 +82,19 @@ function transport(station, rooms) {
 /** @param {Station} station */
 const isControllable = station => isStaff() && station.on_air && Boolean(station.page || station.is_here);
 
-/** @param {Station[]} stations */
-function pauseAllButton(stations) {
+/**
+ * "Pause all" while several stations play, and otherwise "Resume all" while several are paused.
+ * @param {Station[]} stations
+ */
+function allStationsButton(stations) {
   const playing = stations.filter(station => isControllable(station) && !station.paused);
-  const pause = (/** @type {Station} */ station) => command(toStation(post('pause'), station), { lane: `transport ${station.name}` });
-  return playing.length > 1 && button('pause', 'Pause all', () => playing.forEach(pause), { id: 'pause-all' });
+  const paused = stations.filter(station => isControllable(station) && station.paused);
+  /** @type {(route: 'resume' | 'pause', stations: Station[]) => () => void} */
+  const sendTo = (route, stations) => () => {
+    for (const station of stations) command(toStation(post(route), station), { lane: `transport ${station.name}` });
+  };
+  if (playing.length > 1) return button('pause', 'Pause all', sendTo('pause', playing), { id: 'pause-all' });
+  return paused.length > 1 && button('play', 'Resume all', sendTo('resume', paused), { id: 'pause-all' });
 }
 
 /**
@@ -104,8 +112,8 @@ function stationCard(site, station) {
   return html`<section key=${`station ${name ?? ''}`} class="card station" aria-label=${label}>
     <header>
       <button type="button" class="body" title="Open the queue" onClick=${open}>
-        ${cover(song?.duration_ms ? 'song' : 'radio', song?.album || station.title, song?.cover)}
-        ${isOnAir ? words(station.title || 'On air', dotted(station.paused && 'Paused', station.artist)) : words('Nothing is playing', '')}
+        ${cover(song?.duration_ms ? 'song' : 'radio', song?.album || song?.title || '', song?.cover)}
+        ${isOnAir ? words(song?.title || 'On air', dotted(station.paused && 'Paused', song?.artist)) : words('Nothing is playing', '')}
       </button>
       ${isControllable(station) && transport(station, label)}
     </header>
@@ -137,7 +145,7 @@ export function Rooms() {
       hours: null,
     });
   }
-  return html`<header class="title"><h1>Rooms</h1>${pauseAllButton(stations)}</header>
+  return html`<header class="title"><h1>Rooms</h1>${allStationsButton(stations)}</header>
     ${
       !site.rooms.length &&
       empty(

@@ -41,7 +41,9 @@ export function VolumeSlider({ volume: { name, lane, percent, limit, muted, setP
   const onPointerUp = (/** @type {SliderEvent} */ { clientX, currentTarget }) => {
     const { left, width } = currentTarget.getBoundingClientRect();
     const away = clientX - (left + THUMB / 2 + share * (width - THUMB));
-    if (hold.current && !hold.current.hasMoved && Math.abs(away) > THUMB / 2) turnTo(stepped(percent, away));
+    const isTap = hold.current && !hold.current.hasMoved && Math.abs(away) > THUMB / 2;
+    // A step would also unmute, at a volume that nobody has heard for a while.
+    if (isTap && !muted) turnTo(stepped(percent, away));
     hold.current = null;
   };
   const onPointerCancel = () => {

@@ -16,6 +16,7 @@ fn another_album_plays_in_one_room_after_five_taps_and_a_reload_keeps_the_room()
     let studio = Studio::new();
     fs::create_dir(studio.path("music")).unwrap();
     write_song(&studio, "one", 120, ["One", "Dawn", "1"]);
+    write_song(&studio, "two", 120, ["Two", "Dawn", "2"]);
     write_song(&studio, "lullaby", 120, ["Lullaby", "Dusk", "1"]);
     let [bar, _hall, nursery] = ["bar --library music", "hall", "nursery"]
         .map(|flags| studio.listener(&format!("listen --output null --events - --name {flags}")));
@@ -48,6 +49,10 @@ fn another_album_plays_in_one_room_after_five_taps_and_a_reload_keeps_the_room()
     phone.tap("Resume, nursery");
     phone.tap("Pause all");
     phone.shows(".station header small", &["Paused · Trio"; 2]);
+    phone.tap("Next song, bar + hall");
+    phone.shows("[aria-label='bar + hall'] header b", &["Two"]);
+    phone.tap("Resume all");
+    phone.shows(".station header small", &["Trio"; 2]);
 
     // All rooms together play on the unnamed station.
     for label in ["Library", "Dusk", "Play in…", "All rooms"] {
@@ -75,6 +80,15 @@ fn one_page_moves_rooms_and_controls_another_station() {
     );
     phone.click(".slider:has([aria-label='Volume, <i>bar'])");
     bar.wait_event_that("volume", |event| event["percent"] == 80);
+    // A tap on a muted slider does nothing.
+    phone.tap("Mute, <i>bar");
+    phone.click(".slider:has([aria-label='Volume, <i>bar'])");
+    phone.tap("Unmute, <i>bar");
+    let unmuted = &bar.wait_events("volume", 3)[2];
+    assert!(
+        unmuted["percent"] == 80 && unmuted["muted"] == false,
+        "{unmuted}"
+    );
     phone.tap("Change what <i>bar plays");
     phone.tap("Turn off");
     bar.wait_event_that("tuned", |event| event["off"] == true);
