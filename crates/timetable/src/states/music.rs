@@ -337,9 +337,15 @@ impl Station {
             return;
         }
         let previous = mark.and_then(|mark| mark.detail);
-        let number = match need {
-            Need::OwnStart(number) if progress.refusals == 0 => number,
-            _ if state.action.is_none() => hash(&(state.id, progress.refusals)),
+        let is_marked = mark.is_some_and(|mark| mark.id == state.id);
+        let repeated = match need {
+            Need::OwnStart(number) => Some(number),
+            Need::OwnEnd if is_marked => previous,
+            _ => None,
+        };
+        // A new command's number depends on the previous one. Edits can cut one span short twice, and both ends have the same id.
+        let number = match repeated {
+            Some(number) if progress.refusals == 0 => number,
             _ => hash(&(state.id, previous, progress.refusals)),
         };
         progress.attempts += 1;

@@ -365,16 +365,16 @@ impl Site {
                 air.numbers.push(number);
                 format!("plays {music}")
             }
-            Output::Pause { station, .. } => {
+            Output::Pause { station, number } => {
                 states.handle_result(&station, Ok(()), &self.time, self.now);
-                match self
-                    .air
-                    .get_mut(&(side, station.to_lowercase()))
-                    .filter(|air| !air.is_paused)
-                {
-                    Some(air) => air.is_paused = true,
-                    None => return,
-                }
+                let air = self.air.get_mut(&(side, station.to_lowercase()));
+                // A station carries out each command only once.
+                let Some(air) = air.filter(|air| !air.is_paused && !air.numbers.contains(&number))
+                else {
+                    return;
+                };
+                air.is_paused = true;
+                air.numbers.push(number);
                 "pauses".into()
             }
         };

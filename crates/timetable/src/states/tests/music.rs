@@ -1,6 +1,8 @@
 //! Tests of scheduled music, such as a café's opening hours.
 
-use super::{Failure, Fate, Site, play};
+use jiff::tz::TimeZone;
+
+use super::{Failure, Fate, Site, ZONE, play};
 use crate::states::{MusicKind, ShuffledLoop, Source};
 use crate::{Action, DayType};
 use lanradio_core::site::Radio;
@@ -220,6 +222,20 @@ fn a_span_ends_when_its_day_becomes_a_holiday() {
     site.expect("1 13:00", &["1 12:00:00 0 pauses"]);
     site.edit(|table| table.calendar.special.clear());
     site.expect("1 14:00", &["1 13:00:03 0 plays jazz"]);
+}
+
+#[test]
+fn a_change_of_time_zone_ends_a_span_every_time() {
+    let mut site = Site::new(3, "1 07:00", &[("08:00-15:00", play("jazz"))]);
+    site.expect("1 12:00", &["1 08:00:00 0 plays jazz"]);
+    for hour in [12, 13] {
+        site.edit(|table| table.zone = TimeZone::posix("EAST-6").ok());
+        let paused = format!("1 {hour}:00:00 0 pauses");
+        site.expect(&format!("1 {hour}:30"), &[&paused]);
+        site.edit(|table| table.zone = TimeZone::posix(ZONE).ok());
+        let resumed = format!("1 {hour}:30:03 0 plays jazz");
+        site.expect(&format!("1 {}:00", hour + 1), &[&resumed]);
+    }
 }
 
 #[test]
