@@ -15,6 +15,8 @@ pub struct Caller {
     pub addr: SocketAddr,
     /// The client has authenticated, so its address does not matter.
     pub has_key: bool,
+    /// The client has passed as staff at an earlier step of the same HTTP request.
+    pub was_staff: bool,
     /// If the request says that it was forwarded: the address of the proxy's client, or of the proxy if that is all that is certain.
     pub forwarded_for: Option<IpAddr>,
 }

@@ -39,8 +39,8 @@ pub enum RequestError {
     Incomplete { track: TrackId, held: u64 },
     #[error("this computer has no artwork for song {0}")]
     NoArtwork(TrackId),
-    #[error("the station has no computer with that name; GET /status lists the names")]
-    NoSuchRoom,
+    #[error("that computer plays no sound; choose a room")]
+    NotARoom,
     #[error("no room is listening; run lanradio listen in a room first")]
     NoRooms,
     #[error("no announcement is playing or waiting")]
@@ -188,7 +188,7 @@ impl RequestError {
             Self::NoSuchTrack(_) => ErrorCode::NoSuchTrack,
             Self::Incomplete { .. } => ErrorCode::IncompleteTrack,
             Self::NoArtwork(_) => ErrorCode::NoArtwork,
-            Self::NoSuchRoom => ErrorCode::NoSuchRoom,
+            Self::NotARoom => ErrorCode::NotARoom,
             Self::NoRooms => ErrorCode::NoRooms,
             Self::NoAnnouncement | Self::NoSuchAnnouncement => ErrorCode::NoAnnouncement,
             Self::Proposal(error) => code_of_proposal(*error),
@@ -250,7 +250,6 @@ fn code_of_command(refusal: Refusal) -> ErrorCode {
         Refusal::NothingPlays => ErrorCode::NothingPlaying,
         Refusal::NoSuchSong => ErrorCode::SongNotQueued,
         Refusal::NotHeld => ErrorCode::MusicUnavailable,
-        Refusal::NoRoom => ErrorCode::NotARoom,
         Refusal::NoAnswer => ErrorCode::Timeout,
         Refusal::NotReady => ErrorCode::NotEncodedYet,
         Refusal::Live => ErrorCode::LiveOnAir,

@@ -34,6 +34,8 @@ pub struct NodeHandle {
     admits_guests: Arc<AtomicBool>,
     /// Whether the client of this handle has authenticated.
     has_key: bool,
+    /// See [`Caller::was_staff`].
+    was_staff: bool,
     /// See [`Caller::forwarded_for`].
     forwarded_for: Option<IpAddr>,
 }
@@ -50,6 +52,7 @@ impl NodeHandle {
             passphrase: None,
             admits_guests: Arc::new(true.into()),
             has_key: false,
+            was_staff: false,
             forwarded_for: None,
         };
         (handle, receiver)
@@ -99,11 +102,12 @@ impl NodeHandle {
         }
     }
 
-    /// Marks the requests of this handle as forwarded by a proxy, unless `forwarded_for` is `None`.
-    pub(crate) fn with_forwarded_for(self, forwarded_for: Option<IpAddr>) -> NodeHandle {
+    /// A clone for a client of which more is known than its password.
+    pub(crate) fn for_caller(&self, caller: Caller) -> NodeHandle {
         NodeHandle {
-            forwarded_for,
-            ..self
+            was_staff: caller.was_staff,
+            forwarded_for: caller.forwarded_for,
+            ..self.for_client(caller.has_key)
         }
     }
 
@@ -153,6 +157,7 @@ impl NodeHandle {
             caller: Caller {
                 addr: from,
                 has_key: self.has_key,
+                was_staff: self.was_staff,
                 forwarded_for: self.forwarded_for,
             },
             call: Call { request, reply }.into(),

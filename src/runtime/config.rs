@@ -106,8 +106,6 @@ pub(crate) struct SpeakerOptions {
     pub(crate) volume: Volume,
     /// `--volume` was given.
     pub(crate) is_volume_fixed: bool,
-    /// The volume that no request can exceed.
-    pub(crate) max_percent: u16,
     /// `None` without `--amplifier`.
     pub(crate) amplifier: Option<AmplifierConfig>,
 }

@@ -37,6 +37,7 @@ mod radio;
 mod remedies;
 mod remotes;
 mod resident;
+mod restoring;
 mod room_choice;
 mod saved;
 mod scene;

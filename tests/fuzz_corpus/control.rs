@@ -15,7 +15,8 @@ use lanradio::wire::protocol::Family;
 use lanradio::wire::relay::Relaying;
 use lanradio::wire::repair::{Nack, Repair};
 use lanradio::wire::report::{Bursts, Lately, NodeReport, RepairTimes, Report, Timing};
-use lanradio::wire::room::{Loudness, SetVolume, Volume, VolumeChange, Weight};
+use lanradio::wire::room::{Loudness, Volume};
+use lanradio::wire::site::SpeakerId;
 use lanradio::wire::subscription::{Cookie, Forwarded, Status, Subscribe, Subscription};
 use lanradio::wire::{FrameIndex, NodeId, PlanDigest, Slot, StationId, Term, TrackId, cbor};
 
@@ -188,19 +189,10 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
             until: FrameIndex(70_040),
         })
         .to_bytes(),
-        Message::SetVolume(SetVolume {
-            station,
-            node,
-            number: 0x1234_5678_9abc_def0,
-            change: VolumeChange::By(-10),
-            weight: Some(Weight(80)),
-        })
-        .to_bytes(),
         Message::Loudness(Loudness {
             station,
             node,
-            number: Some(0x1234_5678_9abc_def0),
-            weight: Some(Weight(80)),
+            speaker: Some(SpeakerId(0x1234_5678_9abc_def0)),
             volume: Volume {
                 percent: 60,
                 is_muted: false,
@@ -274,6 +266,7 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
                 name: "bar".into(),
                 is_silent: true,
                 for_s: 300,
+                speaker: Some(SpeakerId(7)),
             }],
         })
         .to_bytes(),
@@ -344,7 +337,6 @@ fn control_corpus_reaches_every_error_and_every_message() {
             Ok(Message::Command(_)) => "command",
             Ok(Message::Done(_)) => "done",
             Ok(Message::Hush(_)) => "hush",
-            Ok(Message::SetVolume(_)) => "set_volume",
             Ok(Message::Loudness(_)) => "loudness",
             Ok(Message::Held(_)) => "held",
             Ok(Message::Goodbye(_)) => "goodbye",
@@ -389,7 +381,6 @@ fn control_corpus_reaches_every_error_and_every_message() {
         "repair",
         "reply",
         "report",
-        "set_volume",
         "stale",
         "subscribe",
         "subscription",

@@ -194,10 +194,6 @@ pub enum Refusal {
     )]
     #[n(2)]
     NotHeld,
-    /// The addressed computer is not playing through a loudspeaker.
-    #[error("that computer is not a listening room; `lanradio volume` lists the rooms")]
-    #[n(3)]
-    NoRoom,
     /// There is no leader, or the leader does not answer.
     #[error("the station did not respond; try again")]
     #[n(4)]

@@ -20,7 +20,7 @@ use super::relay::{MAX_TARGET_BYTES, Relaying};
 use super::repair::{MAX_REPAIR_BYTES, Nack, Repair};
 pub use super::report::BUFFER_MS;
 use super::report::NodeReport;
-use super::room::{Loudness, MAX_VOLUME, SetVolume, VolumeChange, Weight};
+use super::room::{Loudness, MAX_VOLUME};
 use super::subscription::{Forwarded, Subscribe, Subscription};
 
 /// The size limit of a control datagram, which fits every MTU without fragmentation. One that carries a media packet may be up to
@@ -77,9 +77,6 @@ pub enum Message {
     /// Tells listeners to mute a range of frames.
     #[n(13)]
     Hush(#[n(0)] Hush),
-    /// A request to change the volume, to a room's node.
-    #[n(14)]
-    SetVolume(#[n(0)] SetVolume),
     /// A room reports its volume.
     #[n(15)]
     Loudness(#[n(0)] Loudness),
@@ -320,7 +317,6 @@ impl Message {
                 Err(ControlError::Range(what))
             }
         };
-        let is_weight = |weight: Option<Weight>| weight.is_none_or(|weight| weight.0 <= MAX_VOLUME);
         match self {
             Message::Hello(hello) => within(hello.name.len() <= MAX_NAME_BYTES, "name"),
             Message::Report(message) => message.report.check().map_err(ControlError::Range),
@@ -351,19 +347,7 @@ impl Message {
                     "name",
                 )
             }
-            Message::Loudness(loudness) => {
-                within(is_weight(loudness.weight), "weight")?;
-                within(loudness.volume.percent <= MAX_VOLUME, "volume")
-            }
-            Message::SetVolume(asked) => {
-                within(is_weight(asked.weight), "weight")?;
-                let percent = match asked.change {
-                    VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => percent,
-                    VolumeChange::By(step) => step.unsigned_abs(),
-                    VolumeChange::Mute(_) => 0,
-                };
-                within(percent <= MAX_VOLUME, "volume")
-            }
+            Message::Loudness(loudness) => within(loudness.volume.percent <= MAX_VOLUME, "volume"),
             Message::Hush(hush) => within(hush.from.0.max(hush.until.0) <= limit, "frames"),
             Message::Command(command) => match command.change {
                 Change::Seek(frame) => within(frame < limit, "seek"),
@@ -562,17 +546,20 @@ mod tests {
                 beat.run = Some(run);
             })
         };
-        let heavy = Message::SetVolume(SetVolume {
+        let loud = Message::Loudness(Loudness {
             station: StationId(9),
             node: NodeId(1),
-            number: 1,
-            change: VolumeChange::To(1),
-            weight: Some(Weight(MAX_VOLUME + 1)),
+            speaker: None,
+            volume: crate::room::Volume {
+                percent: MAX_VOLUME + 1,
+                is_muted: false,
+            },
+            suffers: false,
         });
         let long_text = "t".repeat(MAX_TEXT_BYTES + 1);
         let table = [
             ("empty", vec![], ControlError::Empty),
-            ("weight", unchecked(&heavy), ControlError::Range("weight")),
+            ("volume", unchecked(&loud), ControlError::Range("volume")),
             ("protocol 3", b"LRC\x03".into(), ControlError::Protocol(3)),
             (
                 "too long",

@@ -5,6 +5,7 @@
 //! the same programme send the same bytes.
 
 use std::fmt;
+use std::str::FromStr;
 use std::time::Duration;
 
 use minicbor::{Decode, Encode};
@@ -291,6 +292,27 @@ pub struct TrackId(#[cbor(with = "minicbor::bytes")] pub [u8; 16]);
 impl fmt::Display for TrackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+/// The permanent id of a loudspeaker.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(transparent)]
+pub struct SpeakerId(pub u64);
+
+impl fmt::Display for SpeakerId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:016x}", self.0)
+    }
+}
+
+impl FromStr for SpeakerId {
+    type Err = std::num::ParseIntError;
+
+    fn from_str(text: &str) -> Result<SpeakerId, Self::Err> {
+        u64::from_str_radix(text, 16).map(SpeakerId)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use minicbor::{Decode, Encode};
 
-use super::{NodeId, StationId};
+use super::ids::{NodeId, SpeakerId, StationId};
 
 /// The maximum number of absences in one datagram.
 pub const MAX_ABSENCES: usize = 12;
@@ -44,6 +44,9 @@ pub struct Absence {
     /// How long this has lasted, in seconds.
     #[n(3)]
     pub for_s: u32,
+    /// Its loudspeaker, if it has reported one. Unlike the name, that id survives a rename.
+    #[n(4)]
+    pub speaker: Option<SpeakerId>,
 }
 
 /// A reachability test, sent to the group or to one node.

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use serde::Serialize;
 use tokio::sync::Semaphore;
 
-use crate::api::access::{Caller, Role, Scope};
+use crate::api::access::{Caller, Permission, Role, Scope};
 use crate::api::calls::AnyCall;
 use crate::api::error::RequestError;
 use crate::api::handle::NodeHandle;
@@ -37,12 +37,14 @@ pub(crate) struct Refusals {
     pub(crate) keyless: AtomicU64,
 }
 
-/// The state of one connection that its routes need. They get it as an extractor.
+/// The state of one request that its route needs. The route gets it as an extractor.
 #[derive(Clone)]
 pub(crate) struct RouteClient {
     pub(crate) shared: Arc<Shared>,
     pub(crate) from: SocketAddr,
     pub(crate) has_key: bool,
+    /// Rights are checked once, so that a request which takes them away, as a restore can, still runs to its end.
+    pub(crate) was_staff: Arc<AtomicBool>,
     /// See [`Caller::forwarded_for`].
     pub(crate) forwarded_for: Option<IpAddr>,
 }
@@ -50,8 +52,7 @@ pub(crate) struct RouteClient {
 impl RouteClient {
     /// The node, with this client's rights.
     pub(crate) fn node(&self) -> NodeHandle {
-        let node = self.shared.node.for_client(self.has_key);
-        node.with_forwarded_for(self.forwarded_for)
+        self.shared.node.for_caller(self.caller())
     }
 
     /// The client as the node sees it.
@@ -59,6 +60,7 @@ impl RouteClient {
         Caller {
             addr: self.from,
             has_key: self.has_key,
+            was_staff: self.was_staff.load(Ordering::Relaxed),
             forwarded_for: self.forwarded_for,
         }
     }
@@ -72,7 +74,11 @@ impl RouteClient {
             Scope::Station => self.shared.limits.answer,
             Scope::Site => self.shared.limits.command,
         };
-        self.node().call(request, self.from, timeout).await
+        let response = self.node().call(request, self.from, timeout).await?;
+        if R::PERMISSION == Permission::Control {
+            self.was_staff.store(true, Ordering::Relaxed);
+        }
+        Ok(response)
     }
 
     /// Sends a request that the node answers with a transfer from another node. It has no deadline, because that transfer fails if it stalls.

@@ -91,7 +91,7 @@ impl LibraryLink {
             folder: folder.clone(),
             upload_quota_bytes: offer.upload_quota_bytes,
             hardware_addresses: transport.hardware_addresses(),
-            passphrase: transport.target.passphrase.clone(),
+            client: transport.http_client(),
             home: transport.home(),
             waker: transport.system.waiter.waker(),
         });

@@ -1,7 +1,6 @@
-//! The problems of copying, without which no node can take over.
+//! The problems of fetching from another computer.
 //!
-//! A sender that cannot be reached fails all rooms at once. So there is one problem for each computer that has the music, and its text
-//! names the nodes that cannot copy from it.
+//! A computer that cannot be reached fails all others at once. So there is one problem for it, and its text names the nodes that suffer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,52 +9,57 @@ use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::Reported;
 use lanradio_wire::site::Cause;
 
-/// What is known of the failure to copy from one computer.
+/// What is known of the failure to fetch from one computer.
 #[derive(Default)]
 struct Failure<'a> {
-    /// The nodes that report it. There are none if only that computer has noticed.
+    /// The nodes that report it.
     copiers: BTreeSet<&'a str>,
     duration: Duration,
 }
 
-/// The conditions of those faults that concern copying.
+/// The conditions of those faults that concern fetching.
 pub(super) fn conditions<'a>(faults: impl Iterator<Item = Reported<'a>>) -> Vec<Condition> {
     let mut failures: BTreeMap<(Code, &str), Failure<'_>> = BTreeMap::new();
     for reported in faults {
         let reporter = reported.node.name.as_str();
         let subject = reported.fault.subject.as_str();
-        let (code, holder, copier) = match reported.fault.cause {
-            Cause::Unreachable => (Code::NoConnection, reporter, None),
-            Cause::CannotConnect => (Code::NoConnection, subject, Some(reporter)),
-            Cause::CopyStalled => (Code::CopyStalled, subject, Some(reporter)),
+        let code = match reported.fault.cause {
+            Cause::CannotConnect => Code::NoConnection,
+            Cause::CopyStalled => Code::CopyStalled,
             _ => continue,
         };
-        let failure = failures.entry((code, holder)).or_default();
-        failure.copiers.extend(copier);
+        let failure = failures.entry((code, subject)).or_default();
+        failure.copiers.insert(reporter);
         failure.duration = failure.duration.max(reported.duration);
     }
-    let failures = failures.into_iter();
+    // A firewall that closes during a transfer also stalls it.
+    let is_consequence = |code, holder| {
+        code == Code::CopyStalled && failures.contains_key(&(Code::NoConnection, holder))
+    };
     failures
-        .map(|((code, holder), failure)| condition(code, holder, &failure))
+        .iter()
+        .filter(|((code, holder), _)| !is_consequence(*code, *holder))
+        .map(|((code, holder), failure)| condition(*code, holder, failure))
         .collect()
 }
 
 fn condition(code: Code, holder: &str, failure: &Failure<'_>) -> Condition {
-    let copiers = list(failure.copiers.iter().copied());
-    let copiers = copiers.as_deref().unwrap_or("other computers");
-    let (why, remedy) = if code == Code::NoConnection {
+    let copiers = list(failure.copiers.iter().copied()).unwrap_or_default();
+    let (text, remedy) = if code == Code::NoConnection {
         (
-            format!("{copiers} cannot connect to {holder} to copy the music"),
-            format!("open the firewall of {holder}; lanradio doctor there shows the command"),
+            format!(
+                "{copiers} cannot connect to {holder}, so its music and sounds may be missing, and a takeover may fail"
+            ),
+            format!("open the firewall of {holder}; the log of that computer says how"),
         )
     } else {
         (
-            format!("the network is too slow for {copiers} to copy the music from {holder}"),
+            format!("a takeover may fail, because the network is too slow for {copiers} to copy the music from {holder}"),
             "use Ethernet or move those computers closer to the access point, and stop large downloads"
                 .into(),
         )
     };
-    Condition::new(code, format!("a takeover may fail, because {why}"), remedy)
+    Condition::new(code, text, remedy)
         .on_computer(holder)
         .about(holder)
         .lasting(failure.duration)

@@ -167,8 +167,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             format!("{subject} has no effect on the send of {name}, because it is meant for a room"),
             "move it under [listen] in the settings file, or unset its variable",
         ),
-        Cause::Unreachable
-        | Cause::CannotConnect
+        Cause::CannotConnect
         | Cause::CopyStalled
         | Cause::MusicCannotStart
         | Cause::BellRangEarly => return None,

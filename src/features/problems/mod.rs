@@ -7,7 +7,7 @@ mod consequences;
 mod copies;
 mod faults;
 mod folders;
-mod removals;
+mod reachability;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -16,13 +16,14 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::features::library::service::SiteLibrary;
 use crate::features::site::problems::{offline_speakers, other_site, radio_logins};
+use crate::network::http_client::Attempts;
 use crate::reporting::monitor::problem::{Code, Condition, Problem};
 use crate::reporting::notice::Notice;
-use lanradio_core::site::{FaultLog, Reported, Site, Symptom, View};
+use lanradio_core::site::{FaultLog, Site, Symptom, View};
 use lanradio_sys::system::firewall;
-use lanradio_wire::site::{Cause, Fault};
+use lanradio_wire::site::Fault;
 use lanradio_wire::time::Instant;
-use removals::Removals;
+use reachability::Reachability;
 
 /// The most problems in the list. The worst come first, so the others are left out.
 const MAX_PROBLEMS: usize = 200;
@@ -37,7 +38,7 @@ const SINCE_TOLERANCE: SignedDuration = SignedDuration::from_secs(3);
 #[derive(Default)]
 pub(crate) struct ProblemService {
     log: FaultLog,
-    removals: Removals,
+    reachability: Reachability,
     entries: BTreeMap<(Code, String), Entry>,
     /// The revision of the site's state at the last review, and the time. `None` if that review was incomplete.
     reviewed: Option<(u64, Instant)>,
@@ -73,6 +74,16 @@ impl ProblemService {
         self.log.handle_symptoms(symptoms, now);
     }
 
+    /// The symptoms of the nodes that accept no connections. Call it once a second, with the attempts that were made meanwhile.
+    pub(crate) fn check_connections(
+        &mut self,
+        attempts: Attempts,
+        site: &Site,
+        now: Instant,
+    ) -> Vec<Symptom> {
+        self.reachability.check(attempts, site, now)
+    }
+
     /// The faults for this node's beacons.
     pub(crate) fn own_faults(&self, site: &Site) -> Vec<Fault> {
         self.log.faults(site.started())
@@ -98,8 +109,7 @@ impl ProblemService {
         self.reviewed = is_complete.then_some((inputs.revision, now));
         let mut before = std::mem::take(&mut self.entries);
         let view = site.view();
-        self.removals.handle_view(&view, now);
-        let mut current = Vec::from_iter(conditions(inputs, &view, &self.removals, has_started));
+        let mut current = Vec::from_iter(conditions(inputs, &view, has_started));
         current.sort_by_key(|(_, condition)| condition.level);
         for (key, condition) in current.into_iter().take(MAX_PROBLEMS) {
             let known = before.remove(&key);
@@ -130,11 +140,6 @@ impl ProblemService {
         list
     }
 
-    /// When a resident with this name was removed from the site or replaced, if that was recently.
-    pub(crate) fn removed_at(&self, name: &str) -> Option<Instant> {
-        self.removals.time_of(name)
-    }
-
     pub(crate) fn poll_notice(&mut self) -> Option<Notice> {
         self.notices.pop_front()
     }
@@ -150,7 +155,6 @@ impl ProblemService {
 fn conditions(
     inputs: Inputs<'_>,
     view: &View,
-    removals: &Removals,
     has_started: bool,
 ) -> BTreeMap<(Code, String), Condition> {
     let Inputs { site, now, .. } = inputs;
@@ -165,11 +169,7 @@ fn conditions(
     } else {
         all.retain(|condition| condition.code != Code::MusicCannotStart);
     }
-    // The leader's beacons name a removed room for a few more seconds.
-    let is_current = |one: &Reported<'_>| {
-        one.fault.cause != Cause::ListenerLost || removals.time_of(&one.fault.subject).is_none()
-    };
-    faults::add_conditions(site.faults(now).filter(is_current), view, &mut all);
+    faults::add_conditions(site.faults(now), view, &mut all);
     all.extend(copies::conditions(site.faults(now)));
     consequences::demote(&mut all, view);
     let keyed = all.into_iter();

@@ -11,6 +11,7 @@ use crate::features::library::request::EnqueueAt;
 pub use crate::features::library::request::GetSaved;
 use crate::output::device::listing::Device;
 use lanradio_core::site::{ChangeId, Edit, Guard, Move};
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::site::{Key, Value};
 
 calls! {
@@ -24,8 +25,8 @@ calls! {
 }
 
 calls! {
-    /// A request about a room that needs the timetable.
-    RoomCall { MoveTemporarily, TestSound }
+    /// A request about a room that needs the timetable or this node's station.
+    RoomCall { ChangeVolume, MoveTemporarily, TestSound }
 }
 
 /// The rooms and stations.
@@ -175,6 +176,34 @@ pub struct ForwardArtwork {
 impl Request for ForwardArtwork {
     type Response = Vec<u8>;
     const PERMISSION: Permission = Permission::Read;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// Changes the volume of rooms as this node's station knows them, and responds once the edit is confirmed.
+#[derive(Debug)]
+pub struct ChangeVolume {
+    /// Identifies the command across retries.
+    pub number: u64,
+    /// The rooms to change.
+    pub rooms: VolumeTarget,
+    /// The change to make.
+    pub change: VolumeChange,
+}
+
+/// The rooms of a [`ChangeVolume`].
+#[derive(Debug)]
+pub enum VolumeTarget {
+    /// The room of this node.
+    Own,
+    /// The room with this name, or with a speaker or a node of this id.
+    Room(String),
+    /// All rooms on this node's station.
+    Station,
+}
+
+impl Request for ChangeVolume {
+    type Response = Done;
+    const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
 }
 

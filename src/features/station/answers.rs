@@ -5,8 +5,7 @@
 use super::artwork::library_song_with_artwork;
 use super::listing;
 use super::request::{
-    ArtworkAt, ChangeVolume, Dismiss, FrameRun, GetArtwork, GetFile, GetFrames, GetPlan,
-    PlanVolumes, TrackFile, VolumePlan,
+    ArtworkAt, Dismiss, FrameRun, GetArtwork, GetFile, GetFrames, GetPlan, TrackFile,
 };
 use super::view::NodeView;
 use crate::api::error::RequestError;
@@ -69,20 +68,6 @@ pub(crate) fn plan(
 ) -> Result<Vec<u8>, RequestError> {
     let bytes = view.engine.plan_bytes(request, view.now);
     bytes.ok_or(RequestError::NoSuchPlan(request.digest))
-}
-
-pub(crate) fn volume_plan(
-    view: &mut NodeView<'_>,
-    PlanVolumes { number, change }: PlanVolumes,
-) -> VolumePlan {
-    let rooms = view.engine.plan_all_rooms(number, change).into_iter();
-    let commands = rooms.map(|one| ChangeVolume {
-        number: one.number,
-        room: Some(one.room.to_string()),
-        change: one.change,
-        weight: one.weight,
-    });
-    VolumePlan::Commands(commands.collect())
 }
 
 pub(crate) fn dismiss(

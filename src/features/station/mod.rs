@@ -24,4 +24,3 @@ pub mod songs;
 pub(crate) mod status;
 pub(crate) mod tuner;
 pub(crate) mod view;
-pub(crate) mod volumes;

@@ -13,7 +13,6 @@ use lanradio_core::station::replication::PlanRequest;
 use lanradio_media::picture::Picture;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::Change;
-use lanradio_wire::room::{VolumeChange, Weight};
 use lanradio_wire::{PlanDigest, Slot, StationId, TrackId};
 
 /// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
@@ -23,7 +22,7 @@ calls! {
     /// A request about this node's station.
     StationCall {
         GetStatus, GetProgramme, GetQueue, GetAnnouncements, GetRooms, GetArtwork, GetMetrics, GetPlan, GetFrames, GetFile, GetOnAir,
-        Propose, ChangeQueue, ChangeVolume, PlanVolumes, MayUpload, MayAnnounce, AddUpload, Dismiss, Stop,
+        Propose, ChangeQueue, MayUpload, MayAnnounce, AddUpload, Dismiss, Stop,
     }
 }
 
@@ -217,49 +216,6 @@ impl Request for ChangeQueue {
     type Response = Done;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
-}
-
-/// Changes the volume of a room.
-#[derive(Debug)]
-pub struct ChangeVolume {
-    /// Identifies the command across retries.
-    pub number: u64,
-    /// The name or the id of a node; this one, if none is given.
-    pub room: Option<String>,
-    /// The change to make.
-    pub change: VolumeChange,
-    /// The room's weight, if all rooms are changed together.
-    pub weight: Option<Weight>,
-}
-
-impl Request for ChangeVolume {
-    type Response = Done;
-    const PERMISSION: Permission = Permission::Control;
-    const SCOPE: Scope = Scope::Site;
-}
-
-/// The first step of changing the volume of all the station's rooms together.
-#[derive(Debug)]
-pub struct PlanVolumes {
-    /// Identifies the command across retries.
-    pub number: u64,
-    /// The change to the loudest room.
-    pub change: VolumeChange,
-}
-
-impl Request for PlanVolumes {
-    type Response = VolumePlan;
-    const PERMISSION: Permission = Permission::Control;
-    const SCOPE: Scope = Scope::Site;
-}
-
-/// The response to [`PlanVolumes`].
-#[derive(Debug)]
-pub enum VolumePlan {
-    /// The client has to make these requests, one for each room.
-    Commands(Vec<ChangeVolume>),
-    /// Nothing is on air, so the node has changed the volumes through the site instead.
-    Done(Done),
 }
 
 /// Checks whether a song would be accepted, before its file is received.

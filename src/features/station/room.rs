@@ -1,19 +1,22 @@
 //! This node as a room of its site: the settings that the site gives it, and what it tells the site about its station.
 
+use std::cell::LazyCell;
 use std::net::SocketAddr;
 
 use serde_json::json;
 
 use super::member::Member;
-use super::request::{ChangeVolume, PlanVolumes, StationCall};
+use crate::api::error::RequestError;
+use crate::features::site::request::VolumeTarget;
 use crate::features::site::settings::{SettingFields, summary};
 use crate::output::speaker::Speaker;
 use crate::reporting::notice::Notice;
 use lanradio_core::site::{Edit, Settings, Site};
 use lanradio_core::station::Node;
+use lanradio_core::station::attendance::Attendance;
 use lanradio_sys::host;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::room::Volume;
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::site::{Playback, Presence};
 
 /// The settings that were last applied to the node and its speaker.
@@ -24,20 +27,6 @@ impl RoomSettings {
     /// The current settings; `None` before the site has given any.
     pub(crate) fn current(&self) -> Option<&Settings> {
         self.0.as_ref()
-    }
-
-    /// Records a volume that was changed through the station.
-    pub(crate) fn handle_volume(&mut self, volume: Volume) {
-        if let Some(settings) = &mut self.0 {
-            settings.speaker.volume = volume;
-        }
-    }
-
-    /// The current settings with another volume, within the room's limit.
-    pub(crate) fn with_volume(&self, percent: u16) -> Option<Settings> {
-        let mut settings = self.0.clone()?;
-        settings.speaker.volume.percent = percent.min(settings.speaker.max_volume);
-        Some(settings)
     }
 
     /// Gives the node and the speaker their settings, and reports what has changed.
@@ -54,7 +43,8 @@ impl RoomSettings {
             .node()
             .volume()
             .is_some_and(|was| was != wanted.volume);
-        engine.change_volume(wanted.volume, wanted.max_volume);
+        engine.set_speaker(wanted.id);
+        engine.set_volume(wanted.volume);
         engine.selector_mut().set_delay(wanted.delay_us);
         if settings.name != engine.node().config().name {
             engine.set_name(&host::node_name(&settings.name));
@@ -87,31 +77,57 @@ impl RoomSettings {
     }
 }
 
-/// The edit of the site that has to replace a volume command, if any. Volume commands reach only this node's station, and only while that
-/// is on air.
-pub(crate) fn volume_edit(call: &StationCall, node: &Node, site: &Site) -> Option<Edit> {
-    match call {
-        StationCall::ChangeVolume(call) => {
-            let ChangeVolume { room, change, .. } = &call.request;
-            let name = room.as_ref()?;
-            let view = site.view();
-            let room = view.find_room(name).ok()?;
-            // The station's roster still lists a room for a moment after it has been moved.
-            let station = site.presence().station.as_deref();
-            let has_left = room.main().node.is_some()
-                && !station.is_some_and(|station| room.main().is_on(station));
-            (room.speakers.len() > 1 || has_left || node.room_called(name).is_none())
-                .then(|| Edit::Volume(name.clone(), *change))
-        }
-        StationCall::PlanVolumes(call) if node.followed_term().is_none() => {
-            let PlanVolumes { change, .. } = call.request;
-            Some(Edit::Volumes(
-                Some(site.presence().station.clone()?),
+/// The edit of the site that changes the volume of these rooms.
+///
+/// # Errors
+/// If they are given as a computer that plays no sound, or as the station of a room that is off.
+pub(crate) fn volume_edit(
+    rooms: VolumeTarget,
+    change: VolumeChange,
+    node: &Node,
+    site: &Site,
+) -> Result<Edit, RequestError> {
+    let speaker = match rooms {
+        VolumeTarget::Station => {
+            let station = site.presence().station.clone();
+            return Ok(Edit::Volumes(
+                Some(station.ok_or(RequestError::NoRooms)?),
                 change,
-            ))
+            ));
         }
-        _ => None,
-    }
+        VolumeTarget::Own => node.speaker(),
+        VolumeTarget::Room(room) => {
+            let own = (node.config().node, &node.config().name, node.speaker());
+            let peers = node.roster().peers();
+            let mut nodes = peers
+                .map(|(id, peer)| (id, &peer.name, peer.speaker))
+                .chain([own]);
+            let is_room = site.view().find_rooms(&room).is_ok();
+            match nodes.find(|(id, name, _)| id.to_string() == room || is_same_name(name, &room)) {
+                Some((.., speaker)) if !is_room => speaker,
+                _ => return Ok(Edit::Volume(room, change)),
+            }
+        }
+    };
+    let speaker = speaker.ok_or(RequestError::NotARoom)?;
+    Ok(Edit::Volume(speaker.to_string(), change))
+}
+
+/// Brings the station's list of missing listeners up to date with the site: it gives them their present names, and drops those that have
+/// been removed or replaced, or are running on another station.
+pub(crate) fn review_absences(attendance: &mut Attendance, site: &Site) {
+    let view = LazyCell::new(|| site.view());
+    let station = site.presence().station.as_deref().unwrap_or_default();
+    attendance.retain_missing(|absence| {
+        let Some(id) = absence.speaker else {
+            return true;
+        };
+        let Some(speaker) = view.speakers().find(|speaker| speaker.info.id == id) else {
+            return !site.is_removed(id);
+        };
+        absence.name.clone_from(&speaker.name);
+        speaker.is_on(station) || !speaker.is_online()
+    });
 }
 
 /// The address of the leader that the node follows, unless that is behind a bridge.

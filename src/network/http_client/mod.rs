@@ -7,7 +7,9 @@
 mod connection;
 mod exchange;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
@@ -158,6 +160,34 @@ impl FetchError {
     }
 }
 
+/// The servers that have been asked, each with whether it has accepted any of the connections.
+pub(crate) type Attempts = BTreeMap<SocketAddr, bool>;
+
+/// The attempts to connect that a node's clients have made lately, on whichever thread.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ConnectionLog(Arc<Mutex<Attempts>>);
+
+impl ConnectionLog {
+    /// Records a request to `addr`, which has ended with this error or without one.
+    pub(crate) fn record(&self, addr: SocketAddr, error: Option<&FetchError>) {
+        let has_connected = match error {
+            Some(FetchError::Failed {
+                stage: Stage::Unsent,
+                ..
+            }) => return,
+            Some(FetchError::Failed { stage, .. }) => *stage != Stage::Connecting,
+            _ => true,
+        };
+        let mut attempts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *attempts.entry(addr).or_default() |= has_connected;
+    }
+
+    /// The attempts since the previous call.
+    pub(crate) fn take(&self) -> Attempts {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
 /// A thread that runs requests. It ends when this handle is dropped.
 #[derive(Debug)]
 pub struct Fetcher {
@@ -217,9 +247,10 @@ pub fn fetch(job: &Job, bytes_per_second: u32) -> Result<Vec<u8>, FetchError> {
 }
 
 /// A node's client, which connects from the station's ports, and signs its requests if there is a passphrase.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct HttpClient {
     passphrase: Option<Passphrase>,
+    log: ConnectionLog,
     /// The address and nonce of the server that answered last, and when the nonce was fetched.
     nonce: Option<(SocketAddr, u128, Instant)>,
     /// The server of the last request, and the time that the request took.
@@ -231,9 +262,13 @@ impl HttpClient {
     pub fn new(passphrase: Option<Passphrase>) -> HttpClient {
         HttpClient {
             passphrase,
-            nonce: None,
-            last: None,
+            ..HttpClient::default()
         }
+    }
+
+    /// Makes the client and its clones record their attempts to connect in `log`.
+    pub(crate) fn with_log(self, log: ConnectionLog) -> HttpClient {
+        HttpClient { log, ..self }
     }
 
     /// Makes a request, and waits for the response.
@@ -262,6 +297,7 @@ impl HttpClient {
         let began = clock.now();
         let response = self.sign_and_send(route, job, bytes_per_second, began);
         self.last = Some((job.addr, clock.now().since(began)));
+        self.log.record(job.addr, response.as_ref().err());
         response
     }
 

@@ -20,7 +20,7 @@ use std::time::Duration;
 use super::target::Target;
 use crate::base::console::Console;
 use crate::base::error::AppError;
-use crate::network::http_client::{FetchError, Home, HttpClient, Job};
+use crate::network::http_client::{ConnectionLog, FetchError, Home, HttpClient, Job};
 use crate::network::search::Search;
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::station::directory::Directory;
@@ -90,6 +90,8 @@ pub struct Transport<P = System> {
     pub strangers: Strangers,
     /// Computers with another protocol.
     pub(crate) other_protocols: OtherProtocols,
+    /// The attempts to connect to other nodes.
+    pub(crate) connections: ConnectionLog,
     /// The stations of this network.
     pub directory: Directory,
     /// The messages of the site.
@@ -244,7 +246,12 @@ impl Transport {
     /// # Errors
     /// If the request fails. The error names the node, the request and the cause.
     pub fn fetch(&self, job: &Job) -> Result<Vec<u8>, FetchError> {
-        HttpClient::new(self.target.passphrase.clone()).fetch(self.home(), job, u32::MAX)
+        self.http_client().fetch(self.home(), job, u32::MAX)
+    }
+
+    /// A client for requests to other nodes.
+    pub(crate) fn http_client(&self) -> HttpClient {
+        HttpClient::new(self.target.passphrase.clone()).with_log(self.connections.clone())
     }
 
     /// Waits for a datagram, a change of the interfaces, a waker or `until`. Media packets end the wait only if `is_media_urgent`.
@@ -334,6 +341,7 @@ impl<P: Platform> Transport<P> {
             target: target.clone(),
             gate,
             strangers: Strangers::default(),
+            connections: ConnectionLog::default(),
             other_protocols: OtherProtocols::new(SiteId::of(config.group)),
             directory: Directory::new(config.group),
             site: SiteInbox::new(config.group),

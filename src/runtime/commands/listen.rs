@@ -108,7 +108,6 @@ pub(crate) fn run(
             output: label(&settings.output),
             volume,
             is_volume_fixed: settings.volume.ignores_stored,
-            max_percent: settings.volume.max_percent,
             amplifier: settings.amplifier,
         }),
     };

@@ -123,7 +123,6 @@ pub(crate) fn run(
             output: device.name().unwrap_or_default().into(),
             volume,
             is_volume_fixed: listen.ignores_stored,
-            max_percent: listen.max_percent,
             amplifier: settings.amplifier,
         });
         speaker = Some(opened);

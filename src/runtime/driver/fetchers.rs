@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crossbeam_channel::Receiver;
 
-use crate::network::http_client::{Fetched, Fetcher, HttpClient, Job};
+use crate::network::http_client::{Fetched, Fetcher, Job};
 use crate::network::transport::Transport;
 use crate::runtime::services::Purpose;
 
@@ -62,7 +62,7 @@ impl Fetchers {
                 Purpose::Copy | Purpose::Plan | Purpose::Sound => COPY_BYTES_PER_SECOND,
                 Purpose::Forward | Purpose::Artwork | Purpose::Opening => u32::MAX,
             };
-            let client = HttpClient::new(transport.target.passphrase.clone());
+            let client = transport.http_client();
             let started = Fetcher::start(client, transport.system.waiter.waker(), bytes_per_second);
             let (fetcher, results) = started.map_err(|error| error.to_string())?;
             self.running.push(Running {

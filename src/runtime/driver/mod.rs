@@ -253,8 +253,7 @@ impl<'a> Driver<'a> {
 
     fn take_from_threads(&mut self) {
         while let Some(key) = self.keys.as_ref().and_then(Keys::typed) {
-            let now = self.now();
-            self.services.participant.handle_key(key, now);
+            self.services.handle_key(key);
         }
         while let Some((purpose, fetched)) = self.fetchers.poll() {
             self.services.handle_fetched(purpose, fetched);
@@ -292,7 +291,7 @@ impl<'a> Driver<'a> {
                 }
                 Output::Fetch(purpose, job) => self.fetchers.submit(purpose, job, transport),
                 Output::Gather(gathering) => {
-                    gathering.start(transport.home(), transport.target.passphrase.clone())
+                    gathering.start(transport.home(), transport.http_client())
                 }
                 Output::Host(station, call) => {
                     self.hosts.handle_call(&station, call, &self.services)

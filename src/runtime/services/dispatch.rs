@@ -5,15 +5,13 @@ use crate::api::access::{Caller, ClientNetwork, Role, Scope};
 use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
-use crate::api::request::Call;
 use crate::api::role::Me;
 use crate::features::announce::request::ClipCall;
 use crate::features::library::request::{PickCall, WithdrawalCall};
 use crate::features::site::access;
 use crate::features::site::request::{ForwardCall, SiteCall};
 use crate::features::station::music_source::wishes;
-use crate::features::station::request::{StationCall, VolumePlan};
-use crate::features::station::room;
+use crate::features::station::request::StationCall;
 use crate::features::timetable::request::TimetableCall;
 use crate::network::transport::Platform;
 
@@ -29,6 +27,7 @@ impl<P: Platform> Services<P> {
         let caller = Caller {
             addr: self.transport.system.local_addr(),
             has_key: true,
+            was_staff: false,
             forwarded_for: None,
         };
         self.dispatch(Envelope { caller, call });
@@ -155,38 +154,14 @@ impl<P: Platform> Services<P> {
 
     fn handle_station_call(&mut self, call: StationCall, caller: Caller) {
         let now = self.now();
-        let node = self.participant.member.engine.node();
-        match (room::volume_edit(&call, node, &self.site), call) {
-            (Some(edit), StationCall::ChangeVolume(Call { request, reply })) => {
-                self.site_service.handle_edit(
-                    crate::features::site::request::EditSite::new(request.number, edit),
-                    reply,
-                    &mut self.site,
-                    now,
-                );
+        match call {
+            StationCall::MayUpload(_) | StationCall::AddUpload(_) => {
+                return self.handle_upload_call(call, caller);
             }
-            (Some(edit), StationCall::PlanVolumes(Call { request, reply })) => {
-                let reply = reply.map(VolumePlan::Done);
-                self.site_service.handle_edit(
-                    crate::features::site::request::EditSite::new(request.number, edit),
-                    reply,
-                    &mut self.site,
-                    now,
-                );
-            }
-            (_, call @ (StationCall::MayUpload(_) | StationCall::AddUpload(_))) => {
-                self.handle_upload_call(call, caller);
-            }
-            (_, call) => {
-                if let StationCall::GetOnAir(_) = call {
-                    self.participant.handle_streaming(now);
-                }
-                if let StationCall::GetPlan(_) | StationCall::GetFrames(_) = call {
-                    self.participant.handle_copier(caller.addr.ip());
-                }
-                self.participant.member.handle_request(call, now);
-            }
+            StationCall::GetOnAir(_) => self.participant.handle_streaming(now),
+            _ => {}
         }
+        self.participant.member.handle_request(call, now);
     }
 
     /// An upload is checked before and after its file arrives, because staff may stop the music or turn guests off meanwhile.

@@ -18,9 +18,11 @@ impl<P: Platform> Services<P> {
     pub(super) fn check_health(&mut self) {
         let now = self.now();
         let is_playing = room::is_station_playing(&self.site);
-        self.participant
-            .dismiss_removed(|name| self.problems.removed_at(name));
-        let mut symptoms = self.participant.symptoms(is_playing);
+        let engine = &mut self.participant.member.engine;
+        room::review_absences(engine.attendance_mut(), &self.site);
+        let mut symptoms = self.participant.symptoms(is_playing, &self.site);
+        let attempts = self.transport.connections.take();
+        symptoms.extend(self.problems.check_connections(attempts, &self.site, now));
         let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
         symptoms.extend(disk.map(Symptom::from));
         if self.storage.as_ref().is_some_and(Storage::is_in_memory) {

@@ -89,9 +89,7 @@ impl<P: Platform> Services<P> {
         )?;
         let speaker = config.speaker.as_ref();
         if let Some(speaker) = speaker {
-            member
-                .engine
-                .set_volume(speaker.volume, speaker.max_percent);
+            member.engine.set_volume(speaker.volume);
         }
         let amplifier = speaker.and_then(|speaker| speaker.amplifier.clone());
         let now = transport.now();

@@ -4,15 +4,33 @@ use super::Services;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::features::site::ended_stations::MainStation;
-use crate::features::site::request::{Devices, EditSite, MoveTemporarily, RoomCall};
+use crate::features::site::request::{ChangeVolume, Devices, EditSite, MoveTemporarily, RoomCall};
+use crate::features::station::room;
 use crate::network::transport::Platform;
 use crate::reporting::notice::DeviceNews;
 use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{Edit, Move};
 
 impl<P: Platform> Services<P> {
+    /// Handles a key that was pressed in the terminal.
+    pub(crate) fn handle_key(&mut self, key: char) {
+        if let Some((rooms, change)) = self.participant.handle_key(key, self.now()) {
+            let number = self.participant.member.command_number();
+            let request = ChangeVolume {
+                number,
+                rooms,
+                change,
+            };
+            // The key press is dropped if the site refuses it.
+            let (reply, _) = Reply::channel();
+            self.change_volume(Call { request, reply });
+            self.flush_services();
+        }
+    }
+
     pub(super) fn handle_room_call(&mut self, call: RoomCall) {
         match call {
+            RoomCall::ChangeVolume(call) => self.change_volume(call),
             RoomCall::MoveTemporarily(call) => self.move_temporarily(call),
             RoomCall::TestSound(call) => {
                 self.with_timetable(|timetable, cx| timetable.handle_test_sound(call, cx))
@@ -61,6 +79,18 @@ impl<P: Platform> Services<P> {
         let has_rule = |station: &str| self.timetable.names_station(station);
         self.ended_stations
             .handle_tick(&mut self.site, &main, has_rule, now);
+    }
+
+    fn change_volume(&mut self, Call { request, reply }: Call<ChangeVolume>) {
+        let now = self.now();
+        let node = self.participant.member.engine.node();
+        match room::volume_edit(request.rooms, request.change, node, &self.site) {
+            Ok(edit) => {
+                self.site_service
+                    .handle_edit(request.number, edit, reply, &mut self.site, now)
+            }
+            Err(error) => reply.refuse(error),
+        }
     }
 
     fn move_temporarily(&mut self, Call { request, reply }: Call<MoveTemporarily>) {

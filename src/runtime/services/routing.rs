@@ -193,7 +193,11 @@ impl<P: Platform> Services<P> {
                     .keeper
                     .handle_write(write, &mut self.site, now)
             }
-            site::Output::Settings(settings) => self.apply_settings(settings),
+            site::Output::Settings(settings) => {
+                self.apply_settings(settings);
+                // The station has to learn of a new volume before the site confirms it, because a client may ask for it at once.
+                self.flush_participant();
+            }
             site::Output::Replaced(change) => self.site_service.handle_replaced(change),
             site::Output::Done(ticket, confirmation) => {
                 self.site_service.handle_confirmation(ticket, confirmation);
@@ -262,12 +266,7 @@ impl<P: Platform> Services<P> {
                     announce.handle_test_sound(audience, packets, reply, cx)
                 })
             }
-            timetable::Output::Volume(percent) => {
-                if let Some(settings) = self.room.with_volume(percent) {
-                    self.site.handle_volume(settings.speaker.volume);
-                    self.apply_settings(settings);
-                }
-            }
+            timetable::Output::Volume(percent) => self.site.handle_volume_rule(percent),
             timetable::Output::Requests(requests) => self
                 .participant
                 .member
@@ -350,16 +349,8 @@ impl<P: Platform> Services<P> {
                     self.participant.end(Err(error));
                 }
             }
-            (MemberOutput::Volume(volume), Some(speaker)) => {
-                speaker.set_volume(volume);
-                self.site.handle_volume(volume);
-                self.room.handle_volume(volume);
-            }
             (
-                MemberOutput::PrepareSpeaker
-                | MemberOutput::Play(_)
-                | MemberOutput::PlayForeign(_)
-                | MemberOutput::Volume(_),
+                MemberOutput::PrepareSpeaker | MemberOutput::Play(_) | MemberOutput::PlayForeign(_),
                 None,
             )
             | (MemberOutput::Upload(_), _) => {}

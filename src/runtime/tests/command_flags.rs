@@ -14,7 +14,7 @@ use crate::runtime::config::{NodeConfig, SiteOptions, SpeakerOptions};
 use crate::sources::encoder::Encoding;
 use lanradio_core::playout::player::{self, BufferChoice};
 use lanradio_core::site::room_settings::RoomValues;
-use lanradio_wire::room::{MAX_VOLUME, Volume};
+use lanradio_wire::room::Volume;
 
 /// The flags of a command.
 pub(super) struct Flags {
@@ -97,7 +97,6 @@ impl Flags {
                     is_muted: false,
                 },
                 is_volume_fixed: false,
-                max_percent: MAX_VOLUME,
                 amplifier: None,
             }),
         }

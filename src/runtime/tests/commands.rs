@@ -147,8 +147,7 @@ fn space_pauses_and_the_live_lines_show_it() {
     let sender = world.send("kitchen", &["a"], &flags());
     for paused in [true, false] {
         world.run(3.0);
-        let now = world.now;
-        world[room].participant().handle_key(' ', now);
+        world[room].services().handle_key(' ');
         world.run(3.0);
         for id in [room, sender] {
             assert_eq!(world[id].status.0, "a");

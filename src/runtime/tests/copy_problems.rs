@@ -6,8 +6,7 @@ use crate::reporting::monitor::problem::Code;
 use lanradio_sys::system::firewall;
 use lanradio_wire::command::Change;
 
-const BLOCKED: &str =
-    "A takeover may fail, because Hall, Kitchen cannot connect to Office to copy the music.";
+const BLOCKED: &str = "Hall, Kitchen cannot connect to Office, so its music and sounds may be missing, and a takeover may fail.";
 
 /// Two rooms with these flags, and a sender whose connections are in this state from its start.
 fn building(tcp: Tcp, rooms: &Flags) -> (World, Id, [Id; 2]) {
@@ -59,7 +58,7 @@ fn blocked_sender_is_one_problem_until_its_firewall_opens() {
 
 #[test]
 #[ignore = "slow"]
-fn blocked_sender_warns_before_any_report_although_its_own_room_connects() {
+fn blocked_sender_warns_although_its_own_room_connects() {
     let (mut world, office, _) = building(Tcp::Blocked, &flags());
     let computer = Some(world[office].addr.ip());
     world.listen(
@@ -69,7 +68,7 @@ fn blocked_sender_warns_before_any_report_although_its_own_room_connects() {
             ..flags()
         },
     );
-    world.run(12.0);
+    world.run(28.0);
     assert_eq!(firewall_warnings(&world, office), 0);
     world.run(8.0);
     assert_eq!(firewall_warnings(&world, office), 1);

@@ -27,6 +27,7 @@ mod problems;
 mod quorum;
 mod radio;
 mod resuming;
+mod rooms;
 mod seeking;
 mod short_songs;
 mod simulation;

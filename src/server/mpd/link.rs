@@ -19,10 +19,9 @@ use crate::api::handle::NodeHandle;
 use crate::api::request::{Call, Request};
 use crate::api::role::GetRole;
 use crate::features::library::request::{Choice, Enqueue, When, Withdraw};
-use crate::features::site::request::{EditSite, GetSaved};
+use crate::features::site::request::{ChangeVolume, EditSite, GetSaved, VolumeTarget};
 use crate::features::station::news::Watcher;
-use crate::features::station::request::{ChangeQueue, ChangeVolume};
-use crate::features::station::volumes;
+use crate::features::station::request::ChangeQueue;
 use lanradio_core::site::{Edit, Saved};
 use lanradio_core::station::queue::EntryId;
 use lanradio_sys::random;
@@ -217,17 +216,22 @@ impl Link {
                 let _ = self.call(ChangeQueue { number, change }).await;
             }
             Action::Room(room, change) => {
-                let room = Some(room.to_string());
+                let rooms = VolumeTarget::Room(room.to_string());
                 self.call(ChangeVolume {
                     number,
-                    room,
+                    rooms,
                     change,
-                    weight: None,
                 })
                 .await?;
             }
             Action::AllRooms(change) => {
-                volumes::change_all(&node, number, change, self.from, COMMAND_TIMEOUT).await?;
+                let rooms = VolumeTarget::Station;
+                self.call(ChangeVolume {
+                    number,
+                    rooms,
+                    change,
+                })
+                .await?;
             }
             Action::Saved(edit) => {
                 let edit = Edit::Saved(edit);

@@ -10,19 +10,17 @@ use crate::api::access::Role;
 use crate::api::error::RequestError;
 use crate::api::request::Done;
 use crate::api::role::Me;
+use crate::features::site::request::RoomCall;
 use crate::features::site::request::SiteCall;
 use crate::features::station::news::Queue;
 use crate::features::station::request::StationCall;
-use crate::features::station::request::{
-    ArtworkAt, ChangeVolume, GetArtwork, PlanVolumes, VolumePlan,
-};
+use crate::features::station::request::{ArtworkAt, GetArtwork};
 use crate::features::station::songs::Songs;
 use crate::features::station::songs::tests::{song, states};
 use crate::server::tests::MockCall;
 use lanradio_media::picture::Picture;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waiter;
-use lanradio_wire::NodeId;
 use lanradio_wire::command::Change;
 use lanradio_wire::command::Refusal;
 
@@ -43,13 +41,8 @@ fn artwork() -> Picture {
 fn in_words(call: &MockCall) -> String {
     match call {
         MockCall::Station(StationCall::ChangeQueue(call)) => format!("{:?}", call.request.change),
-        MockCall::Station(StationCall::ChangeVolume(call)) => format!(
-            "{} {:?}",
-            call.request.room.as_ref().unwrap(),
-            call.request.change
-        ),
-        MockCall::Station(StationCall::PlanVolumes(call)) => {
-            format!("all {:?}", call.request.change)
+        MockCall::Room(RoomCall::ChangeVolume(call)) => {
+            format!("{:?} {:?}", call.request.rooms, call.request.change)
         }
         other => format!("{other:?}"),
     }
@@ -64,18 +57,7 @@ fn respond(call: MockCall) {
                 _ => Ok(Done::PLAIN),
             })
         }
-        MockCall::Station(StationCall::PlanVolumes(call)) => {
-            call.respond(|PlanVolumes { number, change }| {
-                let room = Some(NodeId(3).to_string());
-                Ok(VolumePlan::Commands(vec![ChangeVolume {
-                    number,
-                    room,
-                    change,
-                    weight: None,
-                }]))
-            })
-        }
-        MockCall::Station(StationCall::ChangeVolume(call)) => call.reply.send(Ok(Done::PLAIN)),
+        MockCall::Room(RoomCall::ChangeVolume(call)) => call.reply.send(Ok(Done::PLAIN)),
         MockCall::Station(StationCall::GetArtwork(call)) => {
             call.respond(|GetArtwork(song)| {
                 (song.0[0] == b'a')
@@ -231,8 +213,7 @@ fn commands_of_a_list_reach_the_node_in_order() {
         format!("{:?}", Change::Play(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'c'))),
         format!("{:?}", Change::Remove(id(b'd'))),
-        "all To(40)".into(),
-        "0000000000000003 To(40)".into(),
+        "Station To(40)".into(),
         "Previous".into(),
     ];
     assert_eq!(asked, expected);

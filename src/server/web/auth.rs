@@ -97,6 +97,7 @@ pub(super) async fn identify(
         shared: Arc::clone(&authenticator.shared),
         from: peer.from,
         has_key: access.has_key(),
+        was_staff: Arc::default(),
         forwarded_for,
     });
     next.run(Request::from_parts(head, body)).await

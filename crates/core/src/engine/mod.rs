@@ -39,7 +39,6 @@ use crate::station::multicast_health::{self, Expected, HealthEvent, MulticastHea
 use crate::station::node::{self, Frames, Node, NodeOutput};
 use crate::station::random::Random;
 use crate::station::relays::Relays;
-pub use crate::station::room::RoomCommand;
 use askers::Askers;
 use lanradio_wire::control::Message;
 use lanradio_wire::ids::PlanDigest;

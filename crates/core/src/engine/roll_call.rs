@@ -84,6 +84,7 @@ impl Engine {
 fn listeners(node: &Node, now: Instant) -> impl Iterator<Item = Listener<'_>> {
     let me = node.report().listens.then(|| Listener {
         node: node.config().node,
+        speaker: node.speaker(),
         name: &node.config().name,
         heard_at: now,
         is_silent: Some(node.report().is_silent()),
@@ -94,6 +95,7 @@ fn listeners(node: &Node, now: Instant) -> impl Iterator<Item = Listener<'_>> {
         let listens = peer.volume.is_some() || report.is_some_and(|report| report.listens);
         listens.then(|| Listener {
             node: id,
+            speaker: peer.speaker,
             name: &peer.name,
             heard_at: peer.heard_at,
             is_silent: report.map(|report| report.is_silent()),

@@ -142,8 +142,6 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         Cause::QuorumTooLow => (2, 5),
         // The answer to a command can arrive before the heartbeat that shows its effect.
         Cause::StationDiffers => (3, 2),
-        // A standby connects as soon as it has heard a heartbeat, but a bad link may lose many attempts.
-        Cause::Unreachable => (15, 2),
         // These have lasted for half a minute already. Their subject changes if the node tries several holders in turn.
         Cause::CannotConnect | Cause::CopyStalled => (1, 3),
         // An estimate is also uncertain while it is new, and during a spike of delay.

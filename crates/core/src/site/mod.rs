@@ -66,7 +66,7 @@ use beacons::Beacons;
 pub use change_id::ChangeId;
 use conflicts::Conflicts;
 pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, RENAMES, TIMETABLE_TABLES, hash};
-pub use edits::{Edit, Move, backup};
+pub use edits::{Edit, Move, backup, backup_with_stations};
 use exchange::Exchange;
 pub use faults::{FaultLog, Reported, Symptom};
 pub use guard::Guard;
@@ -78,7 +78,6 @@ use journal::Journal;
 pub use journal::{Contents, MAX_JOURNAL_BYTES, Write};
 use lanradio_wire::NodeId;
 use lanradio_wire::keys::Keyring;
-use lanradio_wire::room::Volume;
 use lanradio_wire::site::{Body, Field, Key, Playback, Presence, SpeakerId};
 use lanradio_wire::time::{ClockMap, Instant};
 pub use merges::Replacement;
@@ -237,15 +236,19 @@ impl Site {
         Ok(())
     }
 
-    /// Handles a change of the speaker's volume that did not come through the site.
-    pub fn handle_volume(&mut self, volume: Volume) {
-        if let (Some(speaker), Some(settings)) = (&mut self.speaker, &mut self.settings)
-            && settings.speaker.volume != volume
-        {
-            speaker.handle_volume(volume);
-            settings.speaker.volume = volume;
+    /// Gives this node's speaker the volume of a rule. Each room applies its rules itself, so that is no edit.
+    pub fn handle_volume_rule(&mut self, percent: u16) {
+        if let Some(speaker) = &mut self.speaker {
+            let changes = speaker.handle_rule(percent, &self.document);
+            // If the document is full, the volume still applies.
+            let _ = self.write(changes);
             self.handle_change();
         }
+    }
+
+    /// Whether somebody has removed or replaced this resident speaker.
+    pub fn is_removed(&self, speaker: SpeakerId) -> bool {
+        schema::Row::of_resident(&self.document, speaker).is_removed()
     }
 
     /// Changes the speaker's id.

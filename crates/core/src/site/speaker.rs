@@ -26,7 +26,7 @@ pub(super) struct OwnSpeaker {
     is_id_doubtful: bool,
     /// The requested volume, before any limit. The order in which a volume and a limit arrive therefore does not matter.
     volume: Volume,
-    /// The stamps of the volume and the mute switch that were last applied. Other ways of changing the volume bypass the document, so only
+    /// The stamps of the volume and the mute switch that were last applied. A rule's volume reaches the document later, so only
     /// a new stamp counts as a command.
     applied: [Option<Stamp>; 2],
     /// The volume was chosen here, and the document may not have it.
@@ -67,10 +67,14 @@ impl OwnSpeaker {
         self.is_id_doubtful = true;
     }
 
-    /// Handles a volume change from a key or from the station's protocol.
-    pub(super) fn handle_volume(&mut self, volume: Volume) {
-        self.volume = volume;
-        self.is_volume_unrecorded = true;
+    /// Takes the volume that a rule sets. Returns what a visitor has to write to its row, if it has one.
+    pub(super) fn handle_rule(&mut self, percent: u16, document: &Document) -> Changes {
+        self.volume.percent = percent;
+        if self.is_resident {
+            self.is_volume_unrecorded = true;
+            return Vec::new();
+        }
+        self.row(document).record_volume(self.volume)
     }
 
     /// Derives the settings from the document. Until the site `is_settled`, `--volume` overrides a resident's stored volume, unless that
@@ -115,7 +119,7 @@ impl OwnSpeaker {
         }
         let row = self.row(document);
         let mut changes = row.record_flags(flags);
-        // A row that was removed while this speaker was cut off has lost its volume too.
+        // A row that an earlier release has removed has lost its volume too.
         if std::mem::take(&mut self.is_volume_unrecorded) || row.is_removed() {
             changes.extend(row.record_volume(self.volume));
         }

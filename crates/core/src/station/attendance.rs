@@ -1,13 +1,14 @@
 //! The attendance record: listeners that have joined, have left, or are missing.
 //!
 //! Every node calls the roll, so that a new leader can report its predecessor as missing. Only the leader maintains the list of missing
-//! listeners, and it sends the list to the others. A name stays on the list until a listener of that name joins, a user dismisses it,
-//! or its listener has been gone for a day.
+//! listeners, and it sends the list to the others. A listener stays on the list until its loudspeaker or a namesake joins, it is
+//! dismissed, or it has been gone for a day.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use lanradio_wire::presence::{Absence, MAX_ABSENCES, Missing};
+use lanradio_wire::site::SpeakerId;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, StationId};
 
@@ -28,6 +29,8 @@ const MAX_MISSING: usize = 256;
 pub struct Listener<'a> {
     /// Its node id.
     pub node: NodeId,
+    /// Its loudspeaker, once it has reported one.
+    pub speaker: Option<SpeakerId>,
     /// Its name.
     pub name: &'a str,
     /// When it was last heard.
@@ -67,6 +70,7 @@ pub struct Attendance {
 
 #[derive(Debug, Default)]
 struct Present {
+    speaker: Option<SpeakerId>,
     name: String,
     joined_at: Instant,
     heard_at: Instant,
@@ -75,6 +79,13 @@ struct Present {
     /// Consecutive roll calls in which it had no sound.
     silent: u32,
     has_quit: bool,
+}
+
+impl Present {
+    /// Whether it takes the place of the listener with this loudspeaker and name.
+    fn stands_for(&self, speaker: Option<SpeakerId>, name: &str) -> bool {
+        self.name == name || speaker.is_some() && self.speaker == speaker
+    }
 }
 
 impl Attendance {
@@ -106,14 +117,14 @@ impl Attendance {
         self.present = present;
         for (node, gone) in gone.into_iter().filter(|(_, gone)| !gone.has_quit) {
             changes.push(Change::Lost(node, gone.name.clone()));
-            let is_restarted = self
-                .present
-                .values()
-                .any(|new| new.name == gone.name && new.joined_at > gone.heard_at);
+            let is_restarted = self.present.values().any(|new| {
+                new.stands_for(gone.speaker, &gone.name) && new.joined_at > gone.heard_at
+            });
             if !is_restarted {
                 let for_s = seconds(now.since(gone.heard_at));
                 changes.push(Change::Missing(Absence {
                     node,
+                    speaker: gone.speaker,
                     name: gone.name,
                     is_silent: false,
                     for_s,
@@ -163,7 +174,7 @@ impl Attendance {
             if self
                 .present
                 .values()
-                .all(|present| present.name != absence.name)
+                .all(|present| !present.stands_for(absence.speaker, &absence.name))
                 && self.inherited.len() < MAX_MISSING
                 && self.inherited.insert(absence.node)
             {
@@ -198,6 +209,15 @@ impl Attendance {
             .filter(|absence| self.remove_missing(absence.node))
             .map(|absence| absence.name)
             .collect()
+    }
+
+    /// Keeps only the absences that `keep` accepts. It may also update their names.
+    pub fn retain_missing(&mut self, mut keep: impl FnMut(&mut Absence) -> bool) {
+        let before = self.missing.len();
+        self.missing.retain(|_, (absence, _)| keep(absence));
+        if self.missing.len() < before {
+            self.calls_since_change = Some(0);
+        }
     }
 
     /// The missing listeners, ordered by node id.
@@ -237,25 +257,33 @@ impl Attendance {
     fn answer(&mut self, listener: Listener<'_>, now: Instant, changes: &mut Vec<Change>) {
         let Listener {
             node,
+            speaker,
             name,
             heard_at,
             is_silent,
         } = listener;
-        if !self.present.contains_key(&node) {
+        let known = self.present.get(&node);
+        if known.is_none() {
             changes.push(Change::Joined(node, name.to_owned()));
-            // A listener that joins clears the absences under its name, except those of silent listeners that are still present. Such a
+        }
+        // The id of the loudspeaker may arrive after the listener has joined.
+        if known.is_none_or(|known| known.speaker != speaker) {
+            // A listener that joins clears the absences that it stands for, except those of silent listeners that are still present. Such a
             // listener is either another computer with the same name, or this one, which has yet to show that it has sound.
             let is_here = |other| other == node || self.present.contains_key(&other);
-            let same_name = self.missing.values().filter(|(absence, _)| {
-                absence.name == name && !(absence.is_silent && is_here(absence.node))
+            let cleared = self.missing.values().filter(|(absence, _)| {
+                let is_same =
+                    absence.name == name || speaker.is_some() && absence.speaker == speaker;
+                is_same && !(absence.is_silent && is_here(absence.node))
             });
-            changes.extend(same_name.map(|entry| Change::Back(aged(entry, now))));
+            changes.extend(cleared.map(|entry| Change::Back(aged(entry, now))));
         }
         let present = self.present.entry(node).or_insert_with(|| Present {
-            name: name.to_owned(),
             joined_at: now,
             ..Present::default()
         });
+        present.speaker = speaker;
+        name.clone_into(&mut present.name);
         present.heard_at = heard_at;
         present.unanswered = 0;
         match is_silent.filter(|_| !present.has_quit) {
@@ -264,6 +292,7 @@ impl Attendance {
                 if present.silent == MISSING_AFTER_CALLS && !self.missing.contains_key(&node) {
                     changes.push(Change::Missing(Absence {
                         node,
+                        speaker,
                         name: name.to_owned(),
                         is_silent: true,
                         for_s: MISSING_AFTER_CALLS,
@@ -335,6 +364,8 @@ mod tests {
                 self.now += Duration::from_secs(1);
                 let there = there.iter().map(|&(node, name, is_silent)| Listener {
                     node: NodeId(node),
+                    // The nodes 1, 101, 201 and so on are processes of one loudspeaker.
+                    speaker: Some(SpeakerId(node % 100)),
                     name,
                     heard_at: self.now,
                     is_silent: Some(is_silent),
@@ -349,6 +380,18 @@ mod tests {
             });
             words.collect::<Vec<_>>().join(", ")
         }
+    }
+
+    #[test]
+    fn a_listener_is_missing_under_its_last_name_and_may_return_under_another() {
+        let mut leader = Leader::default();
+        leader.calls(2, &[(1, "bar", false)]);
+        leader.calls(2, &[(1, "pub", false)]);
+        assert_eq!(leader.calls(4, &[]), "pub left, pub missing for 3");
+        assert_eq!(
+            leader.calls(1, &[(101, "inn", false)]),
+            "inn joined, pub back after 5"
+        );
     }
 
     #[test]
@@ -438,6 +481,7 @@ mod tests {
         let mut attendance = Attendance::default();
         let now = Instant::default();
         let absence = |node, is_silent| Absence {
+            speaker: Some(SpeakerId(u64::MAX)),
             node: NodeId(node),
             name: "bar".into(),
             is_silent,

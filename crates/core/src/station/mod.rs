@@ -16,7 +16,7 @@
 //! * [`random`]: a seeded generator, for random waits
 //! * [`repair`]: requests for lost frames, and their retransmission
 //! * [`relays`]: which node relays the station to a server; [`outlet`]: the sending side of a bridge
-//! * `election`: candidacy and votes; `contest`: which of two leaders stays; `reporting`: when health reports are sent; `room`: volume
+//! * `election`: candidacy and votes; `contest`: which of two leaders stays; `reporting`: when health reports are sent
 //! * `plausibility`: checks on a leader's messages; `rejections`: counters and warnings for rejected ones
 //! * `budget`: a rate limit; `flaws`: deliberate faults for the simulator
 //! * [`node`]: one node: founding, following, covering, claiming, leading, the end
@@ -49,7 +49,6 @@ pub mod relays;
 pub mod repair;
 pub mod replication;
 mod reporting;
-pub(crate) mod room;
 pub mod roster;
 mod stopped;
 pub mod supplier;

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use lanradio_core::engine::RoomCommand;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
-use lanradio_wire::room::{Volume, VolumeChange};
+use lanradio_wire::room::Volume;
 
 use crate::directed::runs;
 use crate::scale::{seeds, size};
@@ -119,40 +118,16 @@ fn next_takes_effect_soon_from_any_host() {
 
 #[test]
 #[ignore = "slow"]
-fn volume_command_from_another_room_is_applied_once() {
+fn volume_of_a_room_reaches_the_leader_despite_loss() {
     for seed in seeds(4, 20) {
         let mut world = station(&[3_000], seed);
         world.network.loss_permille = 300;
         let volume = |percent, is_muted| Volume { percent, is_muted };
         let node = world.hosts[3].engine.node().config().node;
-        world.hosts[3].engine.set_volume(volume(80, false), 90);
-        for (asks, change, expected) in [
-            (1, VolumeChange::By(-30), volume(50, false)),
-            (0, VolumeChange::By(100), volume(90, false)),
-            (3, VolumeChange::To(20), volume(20, false)),
-            (4, VolumeChange::Mute(true), volume(20, true)),
-            (2, VolumeChange::Mute(false), volume(20, false)),
-        ] {
-            let number = world.random.bits();
-            let now = world.hosts[asks].clock.local(world.now_us);
-            let asked = &mut world.hosts[asks].engine;
-            asked.handle_volume(
-                RoomCommand {
-                    room: node,
-                    number,
-                    change,
-                    weight: None,
-                },
-                now,
-            );
-            world.wake_if_awake(asks);
+        for volume in [volume(80, false), volume(20, true), volume(20, false)] {
+            world.hosts[3].engine.set_volume(volume);
+            world.wake_if_awake(3);
             world.run_for(3 * SECOND);
-            assert_eq!(world.outcomes.get(&number), Some(&Ok(())), "{seed} {asks}");
-            assert_eq!(
-                world.hosts[3].engine.node().volume(),
-                Some(expected),
-                "{seed} {asks}"
-            );
         }
         world.run_for(12 * SECOND);
         let known = world.hosts[0].engine.node().roster().get(node);

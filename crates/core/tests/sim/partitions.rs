@@ -1,7 +1,7 @@
 //! Every sequence of three partitions of three hosts, with a command in each. `src/runtime/tests/partitions.rs` does the same for `stop`.
 
 use lanradio_wire::command::Change;
-use lanradio_wire::room::{MAX_VOLUME, Volume};
+use lanradio_wire::room::Volume;
 
 use crate::commands::sounds;
 use crate::scale::seeds;
@@ -163,7 +163,7 @@ fn side_with_more_rooms_beats_more_supporters_behind_an_access_point() {
                 percent: 100,
                 is_muted: false,
             };
-            engine.set_volume(volume, MAX_VOLUME);
+            engine.set_volume(volume);
         }
         world.run_for(8 * SECOND);
         world.strike(&Fault::Partition(parts));

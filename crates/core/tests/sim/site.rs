@@ -7,7 +7,7 @@
 //! * `succession`: new computers that replace dead ones, with or without a backup
 //! * `meetings`: computers that are carried between buildings, and sites without a resident; `undo`: the history and renames
 //! * `roll_call`: a short command's search for the rooms
-//! * `moves`: temporary moves and temporary stations
+//! * `moves`: temporary moves and temporary stations; `volumes`: the balance, limits and muting
 //! * `saved`: playlists, radios and the settings for guests
 //! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
 
@@ -27,4 +27,5 @@ mod saved;
 mod seeds;
 mod succession;
 mod undo;
+mod volumes;
 mod world;

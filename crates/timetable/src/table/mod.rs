@@ -174,7 +174,12 @@ impl Timetable {
 
     /// The values for a backup of the site, in which the rules have the present names of their rooms and playlists.
     pub fn backup(document: &Document) -> Vec<(Key, Value)> {
-        let mut values = site::backup(document);
+        let rules = Timetable::of(document, |_| None).rules;
+        let has_rule = |station: &str| {
+            let mut named = rules.iter().filter_map(|rule| rule.station.as_deref());
+            named.any(|name| lanradio_wire::directory::is_same_name(name, station))
+        };
+        let mut values = site::backup_with_stations(document, has_rule);
         RuleRows::of(document).export(&mut values);
         values
     }

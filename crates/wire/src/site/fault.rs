@@ -104,10 +104,7 @@ pub enum Cause {
     /// It has been muted or at 0 % through a bell or an opening time.
     #[n(27)]
     LeftMuted,
-    /// It leads standbys on other computers, and none has ever connected to it.
-    #[n(28)]
-    Unreachable,
-    /// Its copies do not grow, because it cannot connect to the node with this name.
+    /// It hears the node with this name, but cannot connect to it.
     #[n(29)]
     CannotConnect,
     /// Its copies do not grow, although it can connect to the node with this name.

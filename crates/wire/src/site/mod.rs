@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use minicbor::{Decode, Encode};
 
 use super::control::ControlError;
+pub use super::ids::SpeakerId;
 use super::keys::address_bytes;
 use super::protocol::{Family, Header};
 use super::{NodeId, cbor};
@@ -23,7 +24,7 @@ pub use field::{Field, Key, MAX_KEY_BYTES, MAX_VALUE_BYTES, Stamp, Value};
 pub use identity::Identity;
 pub use presence::{
     Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NumberedSetting, Playback, Presence, Speaker,
-    SpeakerId, is_name,
+    is_name,
 };
 
 /// A query is padded to this length, so that a forged source address gains little amplification.

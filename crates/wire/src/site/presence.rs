@@ -1,6 +1,5 @@
 //! What a running node says about itself and its loudspeaker.
 
-use std::fmt;
 use std::str::FromStr;
 
 use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
@@ -10,6 +9,7 @@ use super::time::ClockOffer;
 use super::{Fault, Identity, MAX_FAULTS, Value};
 use crate::cbor;
 use crate::control::MAX_NAME_BYTES;
+use crate::ids::SpeakerId;
 use crate::room::{MAX_VOLUME, Volume};
 
 /// The largest delay of a speaker, in either direction.
@@ -149,13 +149,6 @@ pub struct Fixed {
     pub channel: bool,
 }
 
-/// The permanent id of a loudspeaker.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
-)]
-#[cbor(transparent)]
-pub struct SpeakerId(pub u64);
-
 /// The part of the stereo signal that a speaker plays.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(rename_all = "lowercase")]
@@ -222,20 +215,6 @@ impl<C> Decode<'_, C> for Fixed {
             delay,
             channel,
         })
-    }
-}
-
-impl fmt::Display for SpeakerId {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{:016x}", self.0)
-    }
-}
-
-impl FromStr for SpeakerId {
-    type Err = std::num::ParseIntError;
-
-    fn from_str(text: &str) -> Result<SpeakerId, Self::Err> {
-        u64::from_str_radix(text, 16).map(SpeakerId)
     }
 }
 

@@ -37,7 +37,7 @@ pub(super) struct Holder {
 impl Holder {
     pub(super) fn new(shared: &Arc<Shared>, addr: SocketAddr) -> Holder {
         Holder {
-            client: HttpClient::new(shared.passphrase.clone()),
+            client: shared.client.clone(),
             shared: Arc::clone(shared),
             addr,
             bytes_per_second: u32::MAX,

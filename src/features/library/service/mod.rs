@@ -41,10 +41,9 @@ use tokio::sync::{Semaphore, oneshot, watch};
 use super::omissions::Omissions;
 use super::scan::{Pulse, Root, Scan};
 use super::upload_folder::UploadFolder;
-use crate::base::key::passphrase::Passphrase;
 use crate::base::storage::{SharedFolder, StorageError};
 use crate::features::resident::holdings::ReadCopy;
-use crate::network::http_client::Home;
+use crate::network::http_client::{Home, HttpClient};
 use crate::sources::encoder::hosting::Hosted;
 use crate::sources::files::names::text_of;
 use crate::sources::item::Item;
@@ -86,7 +85,7 @@ pub(crate) struct Config {
     pub(crate) upload_quota_bytes: Option<u64>,
     /// Its hardware addresses, which tell it from a clone.
     pub(crate) hardware_addresses: Vec<[u8; 6]>,
-    pub(crate) passphrase: Option<Passphrase>,
+    pub(crate) client: HttpClient,
     pub(crate) home: Home,
     pub(crate) waker: Waker,
 }
@@ -203,7 +202,7 @@ struct Shared {
     outputs: Sender<Output>,
     /// The worker has work, and so must be started.
     is_needed: AtomicBool,
-    passphrase: Option<Passphrase>,
+    client: HttpClient,
     waker: Waker,
     readers: Arc<Semaphore>,
     artwork_readers: Arc<Semaphore>,
@@ -302,7 +301,7 @@ impl SiteLibrary {
             inputs,
             outputs,
             is_needed: AtomicBool::new(has_roots),
-            passphrase: config.passphrase.clone(),
+            client: config.client.clone(),
             waker: config.waker.clone(),
             readers: Arc::new(Semaphore::new(MAX_READERS)),
             artwork_readers: Arc::new(Semaphore::new(MAX_READERS)),
@@ -481,7 +480,7 @@ impl Config {
             folder: None,
             upload_quota_bytes: None,
             hardware_addresses: Vec::new(),
-            passphrase: None,
+            client: HttpClient::default(),
             home: Home {
                 addr: ([127, 0, 0, 1], 0).into(),
                 media_port: 0,

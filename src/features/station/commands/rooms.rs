@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use crate::api::error::RequestError;
-use crate::api::volume::VolumeFields;
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::features::site;
@@ -20,7 +19,7 @@ use lanradio_core::site::has_id;
 use lanradio_sys::sockets::Join;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::directory::is_same_name;
-use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, together};
+use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 
 /// Time for a new room to report its volume.
 const VOLUME_REPORT_TIMEOUT: Duration = Duration::from_millis(1_200);
@@ -28,7 +27,7 @@ const VOLUME_REPORT_TIMEOUT: Duration = Duration::from_millis(1_200);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Changes the volume of a room, or lists it if there is no `change`. Without a name, this applies to all rooms of the station, which keep
-/// their proportions. Rooms that are not in a station on air are reached through the site.
+/// their proportions. The station's leader edits the site, or any node does if the rooms are not on air.
 ///
 /// # Errors
 /// If no room is found, or the leader or the room does not answer.
@@ -118,32 +117,18 @@ fn list_or_change(
     let Some(change) = change else {
         return Ok(listing(&rooms));
     };
-    if room.is_none() {
-        let body = SetVolume {
-            room: None,
-            all: true,
-            volume: change.into(),
-        };
-        client.command_station(&body)?;
-        return Ok(String::new());
+    let body = SetVolume {
+        room: room.map(Into::into),
+        all: room.is_none(),
+        volume: change.into(),
+    };
+    if let Some(response) = client.command_station(&body)? {
+        site::commands::warn_unless_applied(response.parse()?, client.console);
     }
-    let mut outcome = Ok(String::new());
-    // By its name, the leader can also reach a room that has just left its station.
-    let name = room.filter(|_| rooms.len() == 1);
-    for (id, volume) in changes(&rooms, change) {
-        let body = SetVolume {
-            room: Some(name.map_or(id, String::from)),
-            all: false,
-            volume,
-        };
-        // Continue after a failure, so that one unresponsive room does not block the others.
-        let result = client.command_station(&body);
-        outcome = outcome.and(result.map(|_| String::new()));
-    }
-    Ok(outcome?)
+    Ok(String::new())
 }
 
-/// Lists or changes the volume through the site instead of a leader; `None` if the site has no such room.
+/// Lists or changes the volume without a leader; `None` if the site has no such room.
 fn in_site(
     client: &mut CommandClient<'_>,
     room: Option<&str>,
@@ -244,21 +229,6 @@ fn rooms(status: &StationStatus, wanted: Option<&str>) -> Result<Vec<NodeStatus>
     Ok(found)
 }
 
-/// The id of each room, with its change of volume.
-fn changes(rooms: &[NodeStatus], change: VolumeChange) -> Vec<(String, VolumeFields)> {
-    let volume = |room: &NodeStatus| {
-        let percent = room.volume_percent.unwrap_or_default();
-        Volume {
-            percent: percent.min(MAX_VOLUME),
-            is_muted: room.muted == Some(true),
-        }
-    };
-    let volumes: Vec<Volume> = rooms.iter().map(volume).collect();
-    let changes = together(&volumes, change).into_iter();
-    let ids = rooms.iter().map(|room| room.id.clone());
-    ids.zip(changes.map(VolumeFields::from)).collect()
-}
-
 fn listing(rooms: &[NodeStatus]) -> String {
     let lines = rooms
         .iter()
@@ -277,10 +247,9 @@ fn line(name: &str, percent: Option<u16>, is_muted: bool) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
-    use crate::api::endpoint::set_fields;
 
     fn status() -> StationStatus {
         serde_json::from_value(json!({ "nodes": [
@@ -292,29 +261,11 @@ mod tests {
     }
 
     #[test]
-    fn all_rooms_together_keep_their_proportions() {
+    fn only_nodes_with_a_volume_are_rooms() {
         let all = rooms(&status(), None).unwrap();
         assert_eq!(listing(&all), "Kitchen: 80 %\nbar: 40 %, muted\n");
-        let percent = |change| {
-            let changes = changes(&all, change).into_iter();
-            changes
-                .map(|(_, body)| Value::from(set_fields(&body)))
-                .collect::<Vec<_>>()
-        };
-        let to_half = [
-            json!({ "percent": 40 }),
-            json!({ "percent": 20, "muted": true }),
-        ];
-        assert_eq!(percent(VolumeChange::To(40)), to_half);
-        assert_eq!(
-            percent(VolumeChange::By(-5)),
-            [json!({ "by": -5 }), json!({ "by": -5 })]
-        );
         let kitchen = rooms(&status(), Some("kitchen")).unwrap();
-        assert_eq!(
-            Value::from(set_fields(&changes(&kitchen, VolumeChange::To(10))[0].1)),
-            json!({ "percent": 10 })
-        );
+        assert_eq!(listing(&kitchen), "Kitchen: 80 %\n");
         let error = rooms(&status(), Some("sender")).unwrap_err().to_string();
         assert!(error.contains("Kitchen, bar"), "{error}");
     }

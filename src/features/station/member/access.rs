@@ -22,7 +22,7 @@ impl Member {
         network: impl FnOnce() -> ClientNetwork,
         now: Instant,
     ) -> Role {
-        if self.is_member(caller) {
+        if caller.was_staff || self.is_member(caller) {
             return Role::Staff;
         }
         match (network(), self.control) {
@@ -46,6 +46,7 @@ impl Member {
         let role = || self.role(caller, &network, now);
         let why = match permission {
             Permission::Read => None,
+            Permission::Control if caller.was_staff => None,
             _ if self.is_member(caller) => None,
             Permission::Propose => (!self.is_in_station(caller))
                 .then_some("only the station's computers can add music; run lanradio on one of them"),

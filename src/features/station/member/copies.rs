@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::stall::{StallCause, StallDetector, StalledCopy};
+use super::stall::{StallDetector, StalledCopy};
 use super::{Member, MemberOutput};
 use crate::network::http_client::{FetchError, Fetched, Job, Stage};
 use crate::reporting::notice::Notice;
@@ -195,8 +195,7 @@ impl Member {
             self.count_failure(Purpose::Frames(asset), from, error, now);
         } else if !blocks.is_empty() && !self.frames.is_full() {
             // The link is so slow that the frames were on air before they arrived.
-            let cause = StallCause::NoProgress;
-            self.copies.stalls.handle_failure(from, cause, true, now);
+            self.copies.stalls.handle_failure(from, true, now);
         }
         has_new_frames
     }
@@ -212,15 +211,13 @@ impl Member {
         let FetchError::Failed { stage, .. } = error else {
             return;
         };
-        let cause = match stage {
-            Stage::Unsent => return,
-            Stage::Connecting => StallCause::NoConnection,
-            Stage::Connected | Stage::Receiving(_) => StallCause::NoProgress,
-        };
         let for_frames = matches!(purpose, Purpose::Frames(_));
-        self.copies
-            .stalls
-            .handle_failure(from, cause, for_frames, now);
+        let stalls = &mut self.copies.stalls;
+        match stage {
+            Stage::Unsent => {}
+            Stage::Connecting => stalls.handle_no_connection(from, for_frames, now),
+            Stage::Connected | Stage::Receiving(_) => stalls.handle_failure(from, for_frames, now),
+        }
     }
 
     fn count_refusal(&mut self, error: &FetchError) {

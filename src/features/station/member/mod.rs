@@ -46,7 +46,6 @@ use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 use lanradio_wire::control::Message;
 use lanradio_wire::presence::Ping;
-use lanradio_wire::room::Volume;
 use lanradio_wire::time::Instant;
 
 /// An action for the runtime to perform.
@@ -88,8 +87,6 @@ pub(crate) enum MemberOutput {
     Play(Decision),
     /// Pass this to the loudspeaker, for the RTP stream of another program.
     PlayForeign(external_rtp::Output),
-    /// Set the loudspeaker's volume.
-    Volume(Volume),
     /// Pass this to the other side of the bridge.
     Bridged(Bridged),
     /// Act as if Ctrl-C had been pressed.
@@ -347,10 +344,6 @@ impl Member {
                 if let Some(file) = self.files.remove(&from) {
                     self.files.insert(to, file);
                 }
-            }
-            Event::Volume(volume) => {
-                self.emit(MemberOutput::Volume(volume));
-                self.notify(Notice::Volume(volume));
             }
             Event::Covering { frame } => self.notify(Notice::Covering { frame }),
             Event::CoverEnd { frame, sent } => self.notify(Notice::CoverEnd { frame, sent }),

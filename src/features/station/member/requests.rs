@@ -5,13 +5,10 @@ use crate::api::error::RequestError;
 use crate::api::request::{Call, Done, Reply};
 use crate::features::station::answers;
 use crate::features::station::request::StationCall;
-use crate::features::station::request::{
-    ChangeQueue, ChangeVolume, FrameRun, GetFrames, GetStatus, Propose,
-};
+use crate::features::station::request::{ChangeQueue, FrameRun, GetFrames, GetStatus, Propose};
 use crate::features::station::status::status;
 use crate::features::station::view::NodeView;
 use crate::reporting::monitor::metrics;
-use lanradio_core::engine::RoomCommand;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::control::EndReason;
@@ -34,9 +31,6 @@ impl Member {
             StationCall::GetPlan(call) => call.respond(|request| answers::plan(view, request)),
             StationCall::GetFrames(call) => call.respond(|request| self.serve_frames(request, now)),
             StationCall::GetFile(call) => call.respond(|request| answers::file(view, request)),
-            StationCall::PlanVolumes(call) => {
-                call.respond(|request| Ok(answers::volume_plan(view, request)))
-            }
             StationCall::Dismiss(call) => call.respond(|request| answers::dismiss(view, request)),
             StationCall::MayUpload(call) => call.respond(|_| answers::may_upload(view)),
             StationCall::MayAnnounce(call) => call.respond(|_| Ok(())),
@@ -51,10 +45,6 @@ impl Member {
             }
             StationCall::ChangeQueue(Call { request, reply }) => {
                 let number = self.change_queue(request, now);
-                self.await_command(number, reply);
-            }
-            StationCall::ChangeVolume(Call { request, reply }) => {
-                let number = self.change_volume(request, now);
                 self.await_command(number, reply);
             }
             StationCall::Stop(call) => self.stop_station(call.reply, now),
@@ -133,39 +123,6 @@ impl Member {
             ));
         }
         let is_accepted = engine.handle_command(number, change, now);
-        is_accepted
-            .then_some(number)
-            .ok_or(RequestError::TooManyCommands)
-    }
-
-    /// Sends the command to the room, and returns its number.
-    fn change_volume(
-        &mut self,
-        ChangeVolume {
-            number,
-            room,
-            change,
-            weight,
-        }: ChangeVolume,
-        now: Instant,
-    ) -> Result<u64, RequestError> {
-        let engine = &mut self.engine;
-        let room = match room {
-            Some(name) => engine
-                .node()
-                .room_called(&name)
-                .ok_or(RequestError::NoSuchRoom)?,
-            None => engine.node().config().node,
-        };
-        let is_accepted = engine.handle_volume(
-            RoomCommand {
-                room,
-                number,
-                change,
-                weight,
-            },
-            now,
-        );
         is_accepted
             .then_some(number)
             .ok_or(RequestError::TooManyCommands)

@@ -1,7 +1,7 @@
 //! Detection of copying that makes no progress.
 //!
 //! Only requests that fail, or that bring nothing but frames which have already been on air, count. A holder that has nothing new yet
-//! answers with an empty body, and that is no stall.
+//! answers with an empty body, and that is no stall. Neither is a holder that accepts no connection at all, which is a problem of its own.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,16 +19,6 @@ pub(crate) struct StalledCopy {
     pub(crate) duration: Duration,
     /// The node API that failed last.
     pub(crate) from: SocketAddr,
-    pub(crate) cause: StallCause,
-}
-
-/// Why a copy does not grow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StallCause {
-    /// No connection could be made, as behind a firewall.
-    NoConnection,
-    /// A connection was made, but nothing arrived in time, as on a slow link.
-    NoProgress,
 }
 
 /// An unbroken series of failed requests.
@@ -37,7 +27,6 @@ struct Series {
     first_at: Instant,
     last_at: Instant,
     from: SocketAddr,
-    cause: StallCause,
     /// A request for frames is among them, and not only requests for plans.
     has_frames: bool,
 }
@@ -49,29 +38,27 @@ pub(super) struct StallDetector {
 }
 
 impl StallDetector {
-    /// Records a request that has brought nothing. It was either `for_frames` or for a plan.
-    pub(super) fn handle_failure(
-        &mut self,
-        from: SocketAddr,
-        cause: StallCause,
-        for_frames: bool,
-        now: Instant,
-    ) {
+    /// Records a request that has connected, but has brought nothing. It was either `for_frames` or for a plan.
+    pub(super) fn handle_failure(&mut self, from: SocketAddr, for_frames: bool, now: Instant) {
         let before = self.current(now);
-        // A slow link also loses some attempts to connect, whereas a firewall blocks them all.
-        let has_connected = before
-            .is_some_and(|before| before.from == from && before.cause == StallCause::NoProgress);
         self.series = Some(Series {
             first_at: before.map_or(now, |before| before.first_at),
             last_at: now,
             has_frames: for_frames || before.is_some_and(|before| before.has_frames),
             from,
-            cause: if has_connected {
-                StallCause::NoProgress
-            } else {
-                cause
-            },
         });
+    }
+
+    /// Records a request that could not connect. It only continues a stall, since a slow link also loses some attempts to connect.
+    pub(super) fn handle_no_connection(
+        &mut self,
+        from: SocketAddr,
+        for_frames: bool,
+        now: Instant,
+    ) {
+        if self.current(now).is_some() {
+            self.handle_failure(from, for_frames, now);
+        }
     }
 
     /// Records that a copy has grown.
@@ -88,7 +75,6 @@ impl StallDetector {
         self.current(now).map(|series| StalledCopy {
             duration: now.since(series.first_at),
             from: series.from,
-            cause: series.cause,
         })
     }
 
@@ -100,7 +86,6 @@ impl StallDetector {
 
 #[cfg(test)]
 mod tests {
-    use super::StallCause::{NoConnection, NoProgress};
     use super::*;
 
     fn at(seconds: u64) -> Instant {
@@ -111,39 +96,39 @@ mod tests {
         SocketAddr::from(([10, 0, 0, number], 5007))
     }
 
-    fn stall(detector: &StallDetector, seconds: u64) -> Option<(u64, StallCause)> {
-        let stalled = detector.stalled_copy(at(seconds))?;
-        Some((stalled.duration.as_secs(), stalled.cause))
+    fn stall(detector: &StallDetector, seconds: u64) -> Option<u64> {
+        Some(detector.stalled_copy(at(seconds))?.duration.as_secs())
     }
 
     #[test]
     fn stall_lasts_from_the_first_failure_until_a_copy_grows_or_the_requests_cease() {
         let mut detector = StallDetector::default();
         for seconds in [1, 8, 15] {
-            detector.handle_failure(node(1), NoConnection, true, at(seconds));
+            detector.handle_failure(node(1), true, at(seconds));
         }
-        assert_eq!(stall(&detector, 20), Some((19, NoConnection)));
+        assert_eq!(stall(&detector, 20), Some(19));
         assert_eq!(stall(&detector, 25), None);
-        detector.handle_failure(node(1), NoConnection, true, at(30));
-        assert_eq!(stall(&detector, 31), Some((1, NoConnection)));
+        detector.handle_failure(node(1), true, at(30));
+        assert_eq!(stall(&detector, 31), Some(1));
         detector.handle_growth();
         assert_eq!(stall(&detector, 31), None);
     }
 
     #[test]
-    fn one_connection_rules_out_a_firewall() {
+    fn lost_connections_continue_a_stall_but_begin_none() {
         let mut detector = StallDetector::default();
-        for (seconds, cause) in [(1, NoConnection), (2, NoProgress), (3, NoConnection)] {
-            detector.handle_failure(node(1), cause, true, at(seconds));
-        }
-        assert_eq!(stall(&detector, 4), Some((3, NoProgress)));
+        detector.handle_no_connection(node(1), true, at(1));
+        assert_eq!(stall(&detector, 2), None);
+        detector.handle_failure(node(1), true, at(2));
+        detector.handle_no_connection(node(1), true, at(10));
+        assert_eq!(stall(&detector, 15), Some(13));
     }
 
     #[test]
     fn plan_ends_only_a_stall_of_plans() {
         for for_frames in [false, true] {
             let mut detector = StallDetector::default();
-            detector.handle_failure(node(1), NoProgress, for_frames, at(1));
+            detector.handle_failure(node(1), for_frames, at(1));
             detector.handle_plan();
             assert_eq!(stall(&detector, 2).is_some(), for_frames);
         }

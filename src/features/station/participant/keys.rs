@@ -3,8 +3,8 @@
 //! They have the same effect as the commands, for everybody who listens.
 
 use super::{Participant, Role};
+use crate::features::site::request::VolumeTarget;
 use crate::features::station::member::MemberOutput;
-use lanradio_core::engine::RoomCommand;
 use lanradio_wire::command::Change;
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
@@ -20,7 +20,12 @@ impl Participant {
             && !self.sources.music.reads_standard_input()
     }
 
-    pub(crate) fn handle_key(&mut self, key: char, now: Instant) {
+    /// Carries out a shortcut. A change of volume is returned instead, because the site makes it.
+    pub(crate) fn handle_key(
+        &mut self,
+        key: char,
+        now: Instant,
+    ) -> Option<(VolumeTarget, VolumeChange)> {
         self.now = now;
         match key {
             '?' => self.member.note(HELP),
@@ -28,11 +33,12 @@ impl Participant {
             ' ' => self.change_queue(Change::Toggle),
             'n' => self.change_queue(Change::Next(None)),
             'p' => self.change_queue(Change::Previous),
-            '+' | '=' => self.change_volume(|_| VolumeChange::By(STEP_PERCENT)),
-            '-' => self.change_volume(|_| VolumeChange::By(-STEP_PERCENT)),
-            'm' => self.change_volume(|is_muted| VolumeChange::Mute(!is_muted)),
+            '+' | '=' => return self.volume_change(|_| VolumeChange::By(STEP_PERCENT)),
+            '-' => return self.volume_change(|_| VolumeChange::By(-STEP_PERCENT)),
+            'm' => return self.volume_change(|is_muted| VolumeChange::Mute(!is_muted)),
             _ => {}
         }
+        None
     }
 
     fn change_queue(&mut self, change: Change) {
@@ -44,33 +50,22 @@ impl Participant {
         let _ = self.member.engine.handle_command(number, change, self.now);
     }
 
-    /// Changes the volume of this room, or of all rooms if this node has no loudspeaker. `change` receives whether they are muted.
-    fn change_volume(&mut self, change: fn(bool) -> VolumeChange) {
-        let number = self.member.command_number();
-        let engine = &mut self.member.engine;
-        let now = self.now;
-        if let Some(volume) = engine.node().volume() {
-            let command = RoomCommand {
-                room: engine.node().config().node,
-                number,
-                change: change(volume.is_muted),
-                weight: None,
-            };
-            engine.handle_volume(command, now);
-            return;
+    /// The change for this room, or for all rooms if this node has no loudspeaker. `change` receives whether they are muted.
+    fn volume_change(
+        &mut self,
+        change: fn(bool) -> VolumeChange,
+    ) -> Option<(VolumeTarget, VolumeChange)> {
+        let node = self.member.engine.node();
+        if let Some(volume) = node.volume() {
+            return Some((VolumeTarget::Own, change(volume.is_muted)));
         }
-        let others = engine
-            .node()
-            .roster()
-            .peers()
-            .filter(|(_, peer)| !peer.fell_silent);
+        let others = node.roster().peers().filter(|(_, peer)| !peer.fell_silent);
         let volumes: Vec<Volume> = others.filter_map(|(_, peer)| peer.volume).collect();
         if volumes.is_empty() {
-            return self.member.note("nobody is listening");
+            self.member.note("nobody is listening");
+            return None;
         }
-        let change = change(volumes.iter().all(|volume| volume.is_muted));
-        for command in engine.plan_all_rooms(number, change) {
-            engine.handle_volume(command, now);
-        }
+        let is_muted = volumes.iter().all(|volume| volume.is_muted);
+        Some((VolumeTarget::Station, change(is_muted)))
     }
 }

@@ -1,13 +1,13 @@
 //! What is wrong with this node's sound and copies, and with the station that it leads, in the second that has just passed.
 
-use std::net::{IpAddr, SocketAddr};
+use std::cell::LazyCell;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Participant, quorum};
-use crate::features::station::member::stall::StallCause;
 use crate::output::device::desktop::Silence;
 use lanradio_core::playout::player::Lag;
-use lanradio_core::site::Symptom;
+use lanradio_core::site::{Site, Symptom};
 use lanradio_core::station::Node;
 use lanradio_wire::site::{Cause, MAX_FAULTS};
 use lanradio_wire::time::Instant;
@@ -25,19 +25,17 @@ const MAX_CLOCK_UNCERTAINTY: Duration = Duration::from_millis(10);
 /// Copying is a problem once it has stalled for this long. A roam or a takeover interrupts it for a few seconds.
 const MAX_STALL: Duration = Duration::from_secs(30);
 
-/// The counters at the previous check, and what has happened since the start.
+/// The counters at the previous check.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     received: u64,
     /// The leader's next frame and the time, if it had a song to send.
     sent: Option<(FrameIndex, Instant)>,
-    /// A node on another computer has connected to this one.
-    is_reached: bool,
 }
 
 impl Participant {
     /// The current symptoms. Call it once a second. `is_playing` is true if the site says that this room's station is playing.
-    pub(crate) fn symptoms(&mut self, is_playing: bool) -> Vec<Symptom> {
+    pub(crate) fn symptoms(&mut self, is_playing: bool, site: &Site) -> Vec<Symptom> {
         let lacks_quorum = quorum::is_missing(self.member.engine.node(), self.now);
         let mut symptoms = Vec::from_iter(self.check_sound(is_playing && !lacks_quorum));
         if lacks_quorum {
@@ -49,9 +47,6 @@ impl Participant {
             symptoms.push(Cause::ClockUncertain.into());
         }
         symptoms.extend(self.check_copying());
-        if self.is_unreachable() {
-            symptoms.push(Cause::Unreachable.into());
-        }
         let is_waiting = self.check_sending();
         match self.sources.music.unreachable_radio(self.now) {
             Some(name) => symptoms.push(Symptom::about(Cause::RadioUnreachable, name)),
@@ -71,8 +66,14 @@ impl Participant {
                     symptoms.push(Cause::AllSongsUnavailable.into());
                 }
             }
-            // A beacon holds few faults, so silent listeners come first, and then those that have vanished last.
             let mut absences = Vec::from_iter(engine.attendance().missing(self.now));
+            // A speaker that the site lists is shown as offline, or reports its own faults.
+            let view = LazyCell::new(|| site.view());
+            absences.retain(|absence| {
+                view.speakers()
+                    .all(|speaker| Some(speaker.info.id) != absence.speaker)
+            });
+            // A beacon holds few faults, so silent listeners come first, and then those that have vanished last.
             absences.sort_by_key(|absence| (!absence.is_silent, absence.for_s));
             symptoms.extend(absences.iter().take(MAX_FAULTS).map(|absence| {
                 let cause = if absence.is_silent {
@@ -84,24 +85,6 @@ impl Participant {
             }));
         }
         symptoms
-    }
-
-    /// Stops missing the listeners that have left the site since they vanished. `removed_at` gives the time of a name's removal.
-    pub(crate) fn dismiss_removed(&mut self, removed_at: impl Fn(&str) -> Option<Instant>) {
-        let attendance = self.member.engine.attendance_mut();
-        for absence in Vec::from_iter(attendance.missing(self.now)) {
-            let absent_for = Duration::from_secs(absence.for_s.into());
-            let is_removed =
-                removed_at(&absence.name).is_some_and(|at| self.now.since(at) <= absent_for);
-            if is_removed && !absence.is_silent {
-                attendance.dismiss(Some(&absence.name));
-            }
-        }
-    }
-
-    /// Records that a node at `from` has requested the plan or frames.
-    pub(crate) fn handle_copier(&mut self, from: IpAddr) {
-        self.progress.is_reached |= from != self.member.network.addr.ip();
     }
 
     fn check_sound(&mut self, is_playing: bool) -> Option<Symptom> {
@@ -167,30 +150,8 @@ impl Participant {
 
     fn check_copying(&self) -> Option<Symptom> {
         let stalled = self.member.stalled_copy(self.now)?;
-        let cause = match stalled.cause {
-            StallCause::NoConnection => Cause::CannotConnect,
-            StallCause::NoProgress => Cause::CopyStalled,
-        };
-        let node = self.member.engine.node();
-        (stalled.duration >= MAX_STALL).then(|| Symptom::about(cause, &name_at(node, stalled.from)))
-    }
-
-    /// Whether this node leads a standby on another computer that needs to connect, although none ever has. A firewall may also keep out
-    /// the beacons in which the standbys report that.
-    fn is_unreachable(&self) -> bool {
-        let node = self.member.engine.node();
-        let roster = node.roster();
-        let has_waiting_standby = || {
-            roster.peers().any(|(id, peer)| {
-                peer.readiness.standby
-                    && !peer.readiness.eligible
-                    && peer.addr.ip() != self.member.network.addr.ip()
-                    && roster.is_alive(id, self.now)
-            })
-        };
-        // A node that offers no API has warned of that at its start.
-        let is_offered = node.term().is_some() && node.config().http_port != 0;
-        is_offered && !self.progress.is_reached && has_waiting_standby()
+        let holder = name_at(self.member.engine.node(), stalled.from);
+        (stalled.duration >= MAX_STALL).then(|| Symptom::about(Cause::CopyStalled, &holder))
     }
 
     /// Whether this node leads, and has had a song to send since the previous check, but not enough of its frames.

@@ -9,10 +9,10 @@ use crate::api::http::response::HttpResult;
 use crate::api::request::Done;
 use crate::api::volume::VolumeFields;
 use crate::features::library::request::{self, Added};
+use crate::features::site::request::{ChangeVolume, VolumeTarget};
 use crate::features::station::news::RepeatName;
-use crate::features::station::request::{ChangeQueue, ChangeVolume};
+use crate::features::station::request::ChangeQueue;
 use crate::features::station::songs::track_id;
-use crate::features::station::volumes;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::ids::FRAME_MICROS;
@@ -341,23 +341,18 @@ impl Command for SetVolume {
     async fn handle(self, cx: Context<ChangeVolume>) -> HttpResult<Done> {
         let change = self.volume.change()?;
         let number = cx.number;
-        match (self.all, self.room) {
-            (false, room) => {
-                cx.send(ChangeVolume {
-                    number,
-                    room,
-                    change,
-                    weight: None,
-                })
-                .await
-            }
-            (true, None) => {
-                let client = &cx.client;
-                let timeout = client.shared.limits.command;
-                volumes::change_all(&client.node(), number, change, client.from, timeout).await
-            }
-            (true, Some(_)) => Err(invalid("volume takes either room or all, not both")),
-        }
+        let rooms = match (self.all, self.room) {
+            (false, None) => VolumeTarget::Own,
+            (false, Some(room)) => VolumeTarget::Room(room),
+            (true, None) => VolumeTarget::Station,
+            (true, Some(_)) => return Err(invalid("volume takes either room or all, not both")),
+        };
+        cx.send(ChangeVolume {
+            number,
+            rooms,
+            change,
+        })
+        .await
     }
 
     fn fields() -> Vec<&'static str> {

@@ -11,7 +11,6 @@ use crossbeam_channel::{after, bounded, select};
 use jiff::Timestamp;
 
 use crate::api::request::Reply;
-use crate::base::key::passphrase::Passphrase;
 use crate::features::timetable::report::{self, Bell, Log};
 use crate::features::timetable::request::OwnLog;
 use crate::network::http_client::{Home, HttpClient, Job};
@@ -45,19 +44,19 @@ pub(crate) struct Gathering {
 
 impl Gathering {
     /// Gathers the log on a thread, and responds to the client. The requests to the rooms come from `home`.
-    pub(crate) fn start(self, home: Home, passphrase: Option<Passphrase>) {
+    pub(crate) fn start(self, home: Home, client: HttpClient) {
         // If the thread cannot be spawned, the request is dropped, and its client is told to try again.
         drop(thread::spawn("bell log", move || {
-            let log = self.run(home, passphrase.as_ref());
+            let log = self.run(home, &client);
             self.reply.send(Ok(log));
         }));
     }
 
     /// Asks all running speakers, and returns the log as the API shows it.
-    fn run(&self, home: Home, passphrase: Option<&Passphrase>) -> Log {
+    fn run(&self, home: Home, client: &HttpClient) -> Log {
         let speakers = self.view.rooms.iter().flat_map(|room| &room.speakers);
         let speakers: Vec<_> = speakers.collect();
-        let answers = self.ask(&speakers, home, passphrase);
+        let answers = self.ask(&speakers, home, client);
         let logs = speakers.iter().zip(&answers).map(|(speaker, answer)| {
             let is_own = speaker.node.is_some_and(|node| node.addr.is_none());
             let log = if is_own {
@@ -96,7 +95,7 @@ impl Gathering {
         &self,
         speakers: &[&SpeakerView],
         home: Home,
-        passphrase: Option<&Passphrase>,
+        client: &HttpClient,
     ) -> Vec<Option<OwnLog>> {
         let (jobs, waiting) = bounded(speakers.len());
         for (index, speaker) in speakers.iter().enumerate() {
@@ -108,7 +107,7 @@ impl Gathering {
         for _ in 0..waiting.len().min(MAX_PARALLEL) {
             let waiting = waiting.clone();
             let done = done.clone();
-            let mut client = HttpClient::new(passphrase.cloned());
+            let mut client = client.clone();
             drop(thread::spawn("bell log fetch", move || {
                 for (index, job) in waiting.try_iter() {
                     let bytes = client.fetch(home, &job, u32::MAX).unwrap_or_default();

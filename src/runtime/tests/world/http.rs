@@ -95,6 +95,10 @@ impl Http {
                 let Exchange { job, answer, .. } = lane.pop_front().unwrap();
                 let bytes = answer.map_or(0, |(_, body)| body.len() as u64);
                 *self.response_bytes.entry(job.addr).or_default() += bytes;
+                if hosts[client.0].is_running() {
+                    let log = &hosts[client.0].services().transport.connections;
+                    log.record(job.addr, fetched.result.as_ref().err());
+                }
                 hosts[client.0].deliver(Input::Fetched(*purpose, fetched));
             }
             !lane.is_empty() && hosts[client.0].is_running()

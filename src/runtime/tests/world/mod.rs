@@ -213,6 +213,7 @@ impl World {
         let caller = Caller {
             addr: from,
             has_key: false,
+            was_staff: false,
             forwarded_for: None,
         };
         let call = Call { request, reply }.into();

@@ -1,4 +1,4 @@
-//! Routing, room volumes, announcements and the event stream.
+//! Routing, announcements and the event stream.
 
 use super::*;
 use lanradio_wire::asset::{Asset, Joint};
@@ -50,40 +50,6 @@ fn refusal_of_the_node_reaches_the_client_with_its_code() {
         matches!(refused, FetchError::Refused { status: 409, code: given, .. } if given == code),
         "{refused:?}"
     );
-}
-
-#[test]
-fn volume_of_all_rooms_reaches_every_room_even_if_one_fails() {
-    use VolumeChange::To;
-    let (turned, rooms) = crossbeam_channel::unbounded();
-    let command = |room, number, change| ChangeVolume {
-        number,
-        room: Some(NodeId(room).to_string()),
-        change,
-        weight: None,
-    };
-    let server = serve(Limits::default(), move |call| match call {
-        MockCall::Station(StationCall::PlanVolumes(call)) => call.respond(|request| {
-            Ok(VolumePlan::Commands(
-                match (request.number, request.change) {
-                    (0xab, To(40)) => vec![command(1, 7, To(40)), command(2, 8, To(10))],
-                    _ => Vec::new(),
-                },
-            ))
-        }),
-        MockCall::Station(StationCall::ChangeVolume(call)) => call.respond(|request| {
-            turned.send((request.number, request.change)).unwrap();
-            (request.number == 7)
-                .then_some(Done::PLAIN)
-                .ok_or(RequestError::Timeout)
-        }),
-        other => panic!("{other:?}"),
-    });
-    let status = |body: &str| status_of(ask(&server, "/api/v1/volume", Some(body.as_bytes())));
-    assert_eq!(status(r#"{"all":true,"percent":40,"id":"ab"}"#), 503);
-    assert_eq!(Vec::from_iter(rooms.try_iter()), [(7, To(40)), (8, To(10))]);
-    assert_eq!(status(r#"{"all":true,"percent":0}"#), 409, "no rooms");
-    assert_eq!(status(r#"{"all":true,"room":"bar","percent":0}"#), 400);
 }
 
 /// Starts a node that has these announcements and responds to `Remove` with `outcome`. The receiver yields the ids it is asked to remove.

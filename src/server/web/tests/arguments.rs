@@ -46,7 +46,8 @@ const OBEYED: &str = r#"
     repeat                | {"mode":"one"}                              | Repeat(One)
     undo                  | {}                                          | Undo { number: 7, edit: None }
     undo                  | {"edit":"1f"}                               | Undo { number: 7, edit: Some(31) }
-    volume                | {"room":"bar","percent":5,"muted":true}     | Some("bar"), change: MutedAt(5)
+    volume                | {"room":"bar","percent":5,"muted":true}     | Room("bar"), change: MutedAt(5)
+    volume                | {"all":true,"by":5}                         | Station, change: By(5)
     enqueue               | {"find":"a","when":"now"}                   | Find("a"), start_at: None, start_copy: 0, when: Now
     withdraw              | {"song":"SONG"}                             | Withdraw {
     announce/cancel       | {"announcement":"SONG"}                     | CancelClips(Some(
@@ -125,6 +126,7 @@ const REFUSED: &str = r#"
     site/tune                  | {"room":"bar","station":"a","off":true}  | either station
     site/tune                  | {"room":"bar"}                           | either station
     site/tune                  | {"station":"jazz"}                       | missing field `room`
+    volume                     | {"all":true,"room":"bar","percent":0}    | either room or all
     site/volume                | {"percent":5}                            | one of room
     site/volume                | {"room":"a","room":"b","percent":5}      | duplicate field `room`
     site/device                | {"room":"bar","device":5}                | the id of a sound device

@@ -39,7 +39,6 @@ use lanradio_wire::TrackId;
 use lanradio_wire::block::Block;
 use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::keys::{Key, Keyring};
-use lanradio_wire::room::VolumeChange;
 use lanradio_wire::signature::sign;
 
 /// A timeout that no working test reaches, even on a slow machine.

@@ -4,11 +4,9 @@ use crate::engine::Engine;
 use crate::station::plan_error::PlanError;
 use crate::station::queue::ProposalError;
 use crate::station::replication::{PlanRequest, Transfer};
-use crate::station::room::RoomCommand;
 use lanradio_wire::PlanDigest;
 use lanradio_wire::command::Change;
 use lanradio_wire::control::EndReason;
-use lanradio_wire::room::VolumeChange;
 use lanradio_wire::time::Instant;
 
 impl Engine {
@@ -17,17 +15,6 @@ impl Engine {
     /// Returns false if too many commands are waiting.
     pub fn handle_command(&mut self, number: u64, change: Change, now: Instant) -> bool {
         self.node.handle_command(number, change, now)
-    }
-
-    /// Like `handle_command`, for the volume of a room, which may be this one.
-    pub fn handle_volume(&mut self, command: RoomCommand, now: Instant) -> bool {
-        self.node.handle_volume(command, now)
-    }
-
-    /// Returns the commands for `handle_volume` that change the volume of all rooms and keep their balance. `change` applies to the loudest
-    /// room.
-    pub fn plan_all_rooms(&mut self, number: u64, change: VolumeChange) -> Vec<RoomCommand> {
-        self.node.plan_all_rooms(number, change)
     }
 
     /// Ends the station for all nodes. Returns false if this node is neither the leader nor the lone survivor.

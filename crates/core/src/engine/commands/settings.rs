@@ -7,6 +7,7 @@ use crate::station::planner::TimetableRequests;
 use lanradio_wire::control::Message;
 use lanradio_wire::report::Report;
 use lanradio_wire::room::Volume;
+use lanradio_wire::site::SpeakerId;
 use lanradio_wire::time::Instant;
 
 impl Engine {
@@ -15,14 +16,14 @@ impl Engine {
         self.node.set_name(name);
     }
 
-    /// Sets this node's volume.
-    pub fn set_volume(&mut self, volume: Volume, most: u16) {
-        self.node.set_volume(volume, most);
+    /// Sets this node's volume, and announces it if it is new.
+    pub fn set_volume(&mut self, volume: Volume) {
+        self.node.set_volume(volume);
     }
 
-    /// Like `set_volume`, for a node that is running: a new volume is announced to the station.
-    pub fn change_volume(&mut self, volume: Volume, most: u16) {
-        self.node.change_volume(volume, most);
+    /// Sets the id by which the site knows this node's loudspeaker.
+    pub fn set_speaker(&mut self, speaker: SpeakerId) {
+        self.node.set_speaker(speaker);
     }
 
     /// Sets the port of the node API, and announces it at once.

@@ -7,20 +7,30 @@ use crate::site::document::{self, Document, ESSENTIAL, TIMETABLE_TABLES};
 use crate::site::origins::{self, ADDRESSES};
 use crate::site::refusal::Refusal;
 use crate::site::saved::{self, Saved};
-use crate::site::schema::{self, Row, temporary_moves, text};
+use crate::site::schema::{self, Mute, Row, text};
+use crate::site::view::View;
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Key, Value};
 
 /// The values that belong in a backup: the settings, the stations, the resident speakers, the timetable, the playlists and the radios.
 /// Nothing temporary does, so a room that is away is stored with its home. The radios' addresses stay sealed.
 pub fn backup(document: &Document) -> Vec<(Key, Value)> {
+    backup_with_stations(document, |_| false)
+}
+
+/// Like [`backup`], but rooms stay on the temporary stations that `has_rule` accepts, since the timetable starts those again.
+pub fn backup_with_stations(
+    document: &Document,
+    has_rule: impl Fn(&str) -> bool,
+) -> Vec<(Key, Value)> {
     let residents: BTreeSet<_> = Row::residents(document)
         .map(|row| row.id().to_string())
         .collect();
     let is_kept = |key: &Key| match key.table.as_str() {
         schema::SPEAKERS => {
             residents.contains(&key.row)
-                && ![schema::WEIGHT, schema::VOLUME_FOR].contains(&key.column.as_str())
+                && ![schema::WEIGHT, schema::LAST_VOLUME, schema::VOLUME_FOR]
+                    .contains(&key.column.as_str())
         }
         schema::STATIONS => schema::is_listed_for_good(document, &key.row),
         document::RULES => key.column == "rule",
@@ -32,19 +42,39 @@ pub fn backup(document: &Document) -> Vec<(Key, Value)> {
         .value(&limit)
         .is_none()
         .then(|| (limit, schema::number(schema::DEFAULT_MAX_VOLUME)));
-    let homes: BTreeMap<_, _> = temporary_moves(document)
-        .map(|away| (away.key, text(&away.way_back.home)))
-        .collect();
+    let lasting = lasting_values(document, has_rule);
     document
         .fields()
         .filter(|(key, _)| is_kept(key) && !schema::depends_on_stamp(key))
         .filter_map(|(key, field)| {
-            let value = homes.get(key).or(field.value.as_ref())?;
+            let value = lasting.get(key).unwrap_or(&field.value).as_ref()?;
             Some((key.clone(), value.clone()))
         })
         .chain(default_limit)
         .chain(Saved::of(document, None).backup())
         .collect()
+}
+
+/// What the residents' stations and mute switches are without anything temporary.
+fn lasting_values(
+    document: &Document,
+    has_rule: impl Fn(&str) -> bool,
+) -> BTreeMap<Key, Option<Value>> {
+    let is_temporary = |name: &str| schema::is_temporary_station(document, name) && !has_rule(name);
+    let view = View::new(document, &[]);
+    let editor = Editor::new(document, &view);
+    let mut values = BTreeMap::new();
+    for speaker in view.speakers() {
+        let row = editor.row(speaker);
+        let home = editor.choice(speaker, None).home(is_temporary);
+        let mut columns = vec![(schema::STATION, home.as_deref().map(text))];
+        if row.mute() == Some(Mute::WithAll) {
+            columns.push(Mute::Off.column());
+        }
+        let columns = columns.into_iter();
+        values.extend(columns.filter_map(|(column, value)| Some((row.key(column)?, value))));
+    }
+    values
 }
 
 /// A document with the speakers and the settings of a backup.

@@ -1,9 +1,11 @@
 //! The edits that people make, and their translation into changes of the document.
 
 mod backups;
+mod balance;
 mod naming;
 mod succession;
 mod tuning;
+mod volumes;
 
 use std::collections::BTreeSet;
 
@@ -19,11 +21,10 @@ use super::saved::SavedEdit;
 use super::schema::{self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
 use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
-use crate::station::room::{self, balance::Weights};
-pub use backups::backup;
+pub use backups::{backup, backup_with_stations};
 use lanradio_wire::NodeId;
 use lanradio_wire::keys::Keyring;
-use lanradio_wire::room::{MAX_VOLUME, Volume, VolumeChange, Weight};
+use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
 use lanradio_wire::site::{Identity, Key, Value};
 pub(super) use succession::on_arrival;
 pub use tuning::Move;
@@ -226,77 +227,6 @@ impl<'a> Editor<'a> {
         }
     }
 
-    fn change_room_volume(&mut self, room: &str, change: VolumeChange) -> Result<(), Refusal> {
-        for speaker in self
-            .view
-            .find_rooms(room)?
-            .iter()
-            .flat_map(|room| &room.speakers)
-        {
-            self.set(speaker, self.volume_columns(speaker, change));
-        }
-        Ok(())
-    }
-
-    fn change_volumes(
-        &mut self,
-        station: Option<&str>,
-        change: VolumeChange,
-    ) -> Result<(), Refusal> {
-        let speakers: Vec<&SpeakerView> = self
-            .view
-            .rooms
-            .iter()
-            .flat_map(|room| &room.speakers)
-            .filter(|speaker| {
-                speaker.node.is_some() && station.is_none_or(|name| speaker.is_on(name))
-            })
-            .collect();
-        if speakers.is_empty() {
-            return Err(Refusal::NoRooms);
-        }
-        let mut weights = Weights::default();
-        let mut rooms = Vec::new();
-        for speaker in &speakers {
-            let row = self.row(speaker);
-            let volume = speaker.info.volume;
-            let weight = row
-                .weight()
-                .filter(|_| row.volume(volume).percent == volume.percent);
-            let id = NodeId(speaker.info.id.0);
-            weights.handle_volume(id, volume.percent, weight.map(Weight));
-            rooms.push((id, volume));
-        }
-        for (speaker, command) in speakers.into_iter().zip(weights.plan(0, &rooms, change)) {
-            let mut columns = self.volume_columns(speaker, command.change);
-            if !matches!(change, VolumeChange::Mute(_)) {
-                let weight = command.weight.map(|weight| number(weight.0));
-                columns.push((schema::WEIGHT, weight));
-            }
-            self.set(speaker, columns);
-        }
-        Ok(())
-    }
-
-    /// The columns for a volume change. Only the affected ones are written, so that concurrent changes of level and mute both survive.
-    fn volume_columns(&self, speaker: &SpeakerView, change: VolumeChange) -> Columns {
-        let before = speaker.info.volume;
-        let after = changed(speaker, change);
-        let was_muted = [before, self.row(speaker).volume(before)].map(|volume| volume.is_muted);
-        let [percent, muted] = schema::volume_columns(after);
-        let mut columns = match change {
-            VolumeChange::Mute(_) => vec![muted],
-            VolumeChange::By(_) => vec![percent],
-            VolumeChange::To(_) if was_muted == [false; 2] => vec![percent],
-            VolumeChange::To(_) | VolumeChange::MutedAt(_) => vec![percent, muted],
-        };
-        if let Some(node) = speaker.node.filter(|_| speaker.kind == Kind::Resident) {
-            let process = schema::process_value(node.process);
-            columns.push((schema::VOLUME_FOR, Some(process)));
-        }
-        columns
-    }
-
     fn set_room_setting(
         &mut self,
         room: &str,
@@ -327,7 +257,7 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// Removes a room or speaker. If several speakers have this name, only the offline ones are removed.
+    /// Takes a room or speaker off the list. It keeps its settings, in case it returns. If several speakers have this name, only the offline ones are removed.
     fn remove(&mut self, room: &str) -> Result<(), Refusal> {
         let speakers = match self.view.find(room) {
             Err(Refusal::Ambiguous { .. }) => {
@@ -350,7 +280,9 @@ impl<'a> Editor<'a> {
             self.keep_station(room, &offline);
         }
         for speaker in offline {
-            self.effect.changes.extend(self.row(speaker).clear());
+            let mut columns = self.way_home(speaker);
+            columns.push((schema::RESIDENT, None));
+            self.set(speaker, columns);
         }
         Ok(())
     }
@@ -424,8 +356,4 @@ fn check_free(speaker: &SpeakerView, is_fixed: bool, flag: &'static str) -> Resu
     } else {
         Ok(())
     }
-}
-
-fn changed(speaker: &SpeakerView, change: VolumeChange) -> Volume {
-    room::changed(speaker.info.volume, change, speaker.info.max_volume)
 }

@@ -9,7 +9,7 @@ use super::{Columns, Editor};
 use crate::site::document::{Changes, Document};
 use crate::site::renames::Renames;
 use crate::site::room_settings::{CHANNEL, DEVICE, ROOM_SETTINGS, RoomSetting};
-use crate::site::schema::{self, text};
+use crate::site::schema::{self, Mute, number, text};
 use crate::site::view::{FULL_VOLUME, Kind, SpeakerView, View, has_id};
 
 use lanradio_wire::directory::is_same_name;
@@ -41,12 +41,11 @@ impl<'a> Editor<'a> {
     /// The settings that a successor of `old` gets. They include what the old computer's flags had fixed.
     pub(super) fn inheritance(&self, old: &SpeakerView) -> Columns {
         let row = self.row(old);
-        let mut volume = row.volume(FULL_VOLUME);
-        volume.percent = volume
-            .percent
-            .min(row.flags().max_volume.unwrap_or(u16::MAX));
+        let percent = row.volume(FULL_VOLUME).percent;
+        let percent = percent.min(row.flags().max_volume.unwrap_or(u16::MAX));
         let mut columns = self.chosen_station(old).columns();
-        columns.extend(schema::volume_columns(volume));
+        columns.push((schema::VOLUME, Some(number(percent))));
+        columns.push(row.mute().unwrap_or(Mute::Off).column());
         columns.extend(
             inherited_settings().map(|setting| (setting.column, old.values.get(setting).cloned())),
         );

@@ -28,7 +28,7 @@ pub struct Move {
 pub(super) struct Choice {
     station: Option<Value>,
     way_back: Option<WayBack>,
-    /// The station to return to, if the speaker is off.
+    /// The station to return to, if the speaker is off or on a temporary station.
     last_station: Option<String>,
 }
 
@@ -61,10 +61,21 @@ impl Choice {
     /// What a room that is turned off now is to remember: its home, so that turning it on does not make a temporary move last.
     fn station_to_remember(self) -> Option<String> {
         if self.is_off() {
-            return self.last_station;
+            return self.last_station.filter(|name| name != OFF);
         }
         let station = schema::as_text(self.station.as_ref()).map(Into::into);
         self.way_back.map(|way_back| way_back.home).or(station)
+    }
+
+    /// The choice that lasts: the station that the speaker has left for a while, or else its present one. `None` if it is automatic.
+    pub(super) fn home(self, is_temporary: impl Fn(&str) -> bool) -> Option<String> {
+        let station = schema::as_text(self.station.as_ref()).map(Into::into);
+        let home = self.way_back.map(|way_back| way_back.home).or(station)?;
+        if is_temporary(&home) {
+            self.last_station
+        } else {
+            Some(home)
+        }
     }
 }
 
@@ -89,8 +100,15 @@ impl Editor<'_> {
         };
         let room = self.view.find_room(&wanted.room)?;
         let way_back = wanted.way_back.clone();
+        let is_temporary = |name: &str| schema::is_temporary_station(self.document, name);
+        let is_started = wanted.is_station_temporary
+            && !station.is_empty()
+            && !schema::is_listed_for_good(self.document, &station);
         let last_station = match wanted.station {
             None => self.chosen_station(room.main()).station_to_remember(),
+            Some(_) if is_started || is_temporary(&station) => {
+                self.chosen_station(room.main()).home(is_temporary)
+            }
             Some(_) => None,
         };
         let choice = Choice {
@@ -121,6 +139,16 @@ impl Editor<'_> {
             self.set(speaker, [(schema::STATION, station.as_deref().map(text))]);
         }
         Ok(())
+    }
+
+    /// The columns that take a speaker off a temporary station, which ends once no listed room needs it.
+    pub(super) fn way_home(&self, speaker: &SpeakerView) -> Columns {
+        let is_temporary = |name: &str| schema::is_temporary_station(self.document, name);
+        if !speaker.station.as_deref().is_some_and(is_temporary) {
+            return Vec::new();
+        }
+        let home = self.chosen_station(speaker).home(is_temporary);
+        vec![(schema::STATION, home.as_deref().map(text))]
     }
 
     /// The station that a speaker is turned on to. A station that has been removed or has ended is forgotten, unless it is in use again.
@@ -162,7 +190,7 @@ impl Editor<'_> {
     }
 
     /// The latest choice for this speaker, or for another one in `room`.
-    fn choice(&self, speaker: &SpeakerView, room: Option<&str>) -> Choice {
+    pub(super) fn choice(&self, speaker: &SpeakerView, room: Option<&str>) -> Choice {
         let row = self.row(speaker);
         Choice {
             station: match row.tuning(room, &self.tunings) {

@@ -4,6 +4,7 @@
 
 mod stations;
 mod tunings;
+mod volumes;
 
 use super::document::{Changes, Document};
 use super::networks::{self, Network};
@@ -20,6 +21,7 @@ pub(super) use stations::{
 };
 pub(super) use tunings::RoomTunings;
 pub use tunings::{TemporaryMove, WayBack, moves_to, temporary_moves};
+pub(super) use volumes::Mute;
 
 /// One row for each speaker, by its id.
 pub(super) const SPEAKERS: &str = "speakers";
@@ -37,7 +39,7 @@ pub(super) const NAME: &str = "name";
 pub(super) const STATION: &str = "station";
 /// The [`WayBack`] of a temporary move. It is valid while it has the same stamp as the station.
 pub(super) const WAY_BACK: &str = "way_back";
-/// The station of a room before it was turned off. It is valid while it has the same stamp as the station.
+/// The station of a room before it was turned off, or moved to a temporary station. It is valid while it has the same stamp as the station.
 pub(super) const LAST_STATION: &str = "last_station";
 /// Marks a station that ends once nothing needs it. It is valid while it has the same stamp as the name.
 const TEMPORARY: &str = "temporary";
@@ -45,6 +47,8 @@ pub(super) const VOLUME: &str = "volume";
 pub(super) const MUTED: &str = "muted";
 /// The speaker's weight in the balance between rooms. It is valid while it has the same stamp as the volume.
 pub(super) const WEIGHT: &str = "weight";
+/// The volume of a room before it was turned to 0 on its own.
+pub(super) const LAST_VOLUME: &str = "last_volume";
 pub(super) const MAX: &str = "max_volume";
 pub(super) const GUESTS: &str = "guests";
 pub(super) const GUEST_UPLOADS: &str = "guest_uploads";
@@ -168,11 +172,6 @@ impl<'a> Row<'a> {
         ids.filter_map(|id| id.parse().ok()).collect()
     }
 
-    /// Whether the volume was last set while the speaker ran as `process`.
-    pub(super) fn has_volume_for(&self, process: NodeId) -> bool {
-        self.value(VOLUME_FOR) == Some(&process_value(process))
-    }
-
     /// The settings of a speaker with these flags and this volume. Its `--volume`, if it has one, raises the default limit.
     pub(super) fn settings(
         &self,
@@ -223,20 +222,6 @@ impl<'a> Row<'a> {
         }
     }
 
-    /// The volume that the row specifies. Unset columns keep their value from `current`.
-    pub(super) fn volume(&self, current: Volume) -> Volume {
-        Volume {
-            percent: self.percent(VOLUME).unwrap_or(current.percent),
-            is_muted: self.flag(MUTED).unwrap_or(current.is_muted),
-        }
-    }
-
-    /// The speaker's weight, if its volume was last set together with that of other rooms.
-    pub(super) fn weight(&self) -> Option<u16> {
-        self.percent(WEIGHT)
-            .filter(|_| self.stamp(WEIGHT) == self.stamp(VOLUME))
-    }
-
     pub(super) fn stamp(&self, column: &str) -> Option<Stamp> {
         Some(self.document.field(&self.key(column)?)?.stamp)
     }
@@ -277,11 +262,6 @@ impl<'a> Row<'a> {
     /// The flag that a resident speaker has recorded for a room setting.
     pub(super) fn fixed(&self, setting: &RoomSetting) -> Option<Value> {
         setting.accept(self.value(&setting.fixed_column())?)
-    }
-
-    /// The changes that record a volume.
-    pub(super) fn record_volume(&self, volume: Volume) -> Changes {
-        self.differences(volume_columns(volume))
     }
 
     /// The changes that delete all of the row.
@@ -419,13 +399,6 @@ pub(super) fn checked_name(name: &str) -> Result<&str, Refusal> {
             "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"
         )))
     }
-}
-
-pub(super) fn volume_columns(volume: Volume) -> [(&'static str, Option<Value>); 2] {
-    [
-        (VOLUME, Some(number(volume.percent))),
-        (MUTED, Some(Value::Flag(volume.is_muted))),
-    ]
 }
 
 pub(super) fn text(text: &str) -> Value {

@@ -2,7 +2,7 @@
 //!
 //! A temporary move writes `station` like any other. Its way back is in a second column, which
 //! counts only while both have the same stamp. Whoever writes `station` alone thus ends the move, even without knowing of that column.
-//! The last station of a room that is off follows the same rule.
+//! The last station of a room that is off, or on a temporary station, follows the same rule.
 
 use std::collections::BTreeMap;
 
@@ -117,7 +117,7 @@ impl Row<'_> {
         self.latest_tuning(room, rooms)?.way_back
     }
 
-    /// The station before the room was turned off, if the tuning that [`Row::tuning`] returns has recorded one.
+    /// The station before the room was turned off or lent to a temporary one, if the tuning that [`Row::tuning`] returns has recorded one.
     pub(in crate::site) fn last_station(
         &self,
         room: Option<&str>,
@@ -141,7 +141,7 @@ impl Row<'_> {
         let way_back = self.text(WAY_BACK).and_then(WayBack::parse);
         let last_station = self
             .name(LAST_STATION)
-            .filter(|name| *name != OFF && self.stamp(LAST_STATION) == Some(stamp));
+            .filter(|_| self.stamp(LAST_STATION) == Some(stamp));
         Some(Tuned {
             stamp,
             tuning,

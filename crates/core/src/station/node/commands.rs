@@ -1,4 +1,4 @@
-//! Delivery of commands to the leader or to a room, and their acknowledgement.
+//! Delivery of commands to the leader, and their acknowledgement.
 //!
 //! A node repeats a command until it is answered, because the leader may die in between. The queue records the commands that have been
 //! carried out, so a successor repeats none of them. The leader answers only when an heir holds the changed plan, so none is lost.
@@ -9,10 +9,8 @@ use std::time::Duration;
 
 use super::{Event, Node, NodeContext};
 use crate::station::planner::heard_song;
-use crate::station::room::RoomCommand;
 use lanradio_wire::command::{Change, Command, Done, Outcome, Refusal};
 use lanradio_wire::control::Message;
-use lanradio_wire::room::SetVolume;
 use lanradio_wire::time::Instant;
 
 /// The interval at which a command is repeated.
@@ -33,28 +31,17 @@ pub(super) struct Outbox {
 #[derive(Debug)]
 struct Pending {
     number: u64,
-    request: Request,
+    change: Change,
     since: Instant,
     sent_at: Option<Instant>,
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Request {
-    /// For the leader.
-    Queue(Change),
-    /// For this room.
-    Room(RoomCommand),
-}
-
 impl Outbox {
-    /// The commands that need a leader, with their numbers.
+    /// The unanswered commands, with their numbers.
     pub(super) fn changes(&self) -> impl Iterator<Item = (u64, Change)> {
         self.unanswered
             .iter()
-            .filter_map(|pending| match pending.request {
-                Request::Queue(change) => Some((pending.number, change)),
-                Request::Room(..) => None,
-            })
+            .map(|pending| (pending.number, pending.change))
     }
 }
 
@@ -75,21 +62,7 @@ impl Node {
             Change::Next(None) => Change::Next(heard().map(|(song, _)| song.id())),
             change => change,
         };
-        self.enqueue(number, Request::Queue(change), now)
-    }
-
-    /// Like `handle_command`, for the volume of a room, which may be this one.
-    pub(crate) fn handle_volume(&mut self, command: RoomCommand, now: Instant) -> bool {
-        let number = command.number;
-        let is_taken = self.enqueue(number, Request::Room(command), now);
-        if command.room == self.ctx.config.node {
-            let outcome = self
-                .apply_volume(command)
-                .then_some(())
-                .ok_or(Refusal::NoRoom);
-            self.ctx.answer_own(number, outcome);
-        }
-        is_taken
+        self.enqueue(number, change, now)
     }
 
     /// Whether a command given here is unanswered.
@@ -103,7 +76,7 @@ impl Node {
         answers.find_map(|(answered, outcome)| (*answered == number).then_some(*outcome))
     }
 
-    /// Handles an answer from the leader or a room. The sender needs no check, because no other node knows the number.
+    /// Handles an answer from the leader. The sender needs no check, because no other node knows the number.
     pub(super) fn handle_done(&mut self, done: &Done) {
         if done.station == self.ctx.config.station {
             self.ctx.answer_own(done.number, done.outcome);
@@ -133,7 +106,7 @@ impl Node {
         .min()
     }
 
-    fn enqueue(&mut self, number: u64, request: Request, now: Instant) -> bool {
+    fn enqueue(&mut self, number: u64, change: Change, now: Instant) -> bool {
         self.ctx.now = self.ctx.now.max(now);
         self.ctx.timers.is_due = true;
         self.ctx
@@ -146,7 +119,7 @@ impl Node {
         if !is_known && has_room {
             outbox.push_back(Pending {
                 number,
-                request,
+                change,
                 since: self.ctx.now,
                 sent_at: None,
             });
@@ -154,62 +127,32 @@ impl Node {
         is_known || has_room
     }
 
-    /// Sends the commands to the nodes that are to carry them out. Returns when to repeat them.
+    /// Sends the commands to the leader. Returns when to repeat them.
     fn forward(&mut self) -> Option<Instant> {
         let now = self.ctx.now;
-        let station = self.ctx.config.station;
-        let node = self.ctx.config.node;
-        let leader = self.role.follower().and_then(|follower| follower.addr);
+        let leader = self.role.follower()?.addr?;
         let mut repeat_at = None;
         let mut messages = Vec::new();
         for pending in &mut self.ctx.outbox.unanswered {
-            let number = pending.number;
-            let (to, message) = match pending.request {
-                Request::Queue(change) => (
-                    leader,
-                    Message::Command(Command {
-                        station,
-                        node,
-                        number,
-                        change,
-                    }),
-                ),
-                Request::Room(RoomCommand {
-                    room,
-                    change,
-                    weight,
-                    ..
-                }) => {
-                    let to = self.ctx.session.roster.get(room).map(|peer| peer.addr);
-                    (
-                        to,
-                        Message::SetVolume(SetVolume {
-                            station,
-                            node,
-                            number,
-                            change,
-                            weight,
-                        }),
-                    )
-                }
-            };
-            if to.is_none() {
-                continue;
-            }
             if pending
                 .sent_at
                 .is_none_or(|at| now.since(at) >= RETRY_INTERVAL)
             {
                 pending.sent_at = Some(now);
-                messages.push((to, message));
+                messages.push(Message::Command(Command {
+                    station: self.ctx.config.station,
+                    node: self.ctx.config.node,
+                    number: pending.number,
+                    change: pending.change,
+                }));
             }
             repeat_at = repeat_at
                 .into_iter()
                 .chain(pending.sent_at.map(|at| at + RETRY_INTERVAL))
                 .min();
         }
-        for (to, message) in messages {
-            self.ctx.send_control(to, message);
+        for message in messages {
+            self.ctx.send_control(Some(leader), message);
         }
         repeat_at
     }

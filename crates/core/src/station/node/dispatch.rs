@@ -43,7 +43,6 @@ impl Node {
             // These messages mean the same in every role.
             Message::Nack(nack) => self.handle_nack(from, *nack),
             Message::Done(done) => self.handle_done(done),
-            Message::SetVolume(command) => self.handle_set_volume(from, command),
             Message::Loudness(loudness) => self.handle_loudness(from, loudness),
             Message::Held(held) if held.station == station => {
                 roster.handle_held(held, from, self.ctx.now)
@@ -290,7 +289,6 @@ fn is_for(node: NodeId, message: &Message) -> bool {
         Message::Report(report) => report.node,
         Message::Probe(probe) => probe.node,
         Message::Command(command) => command.node,
-        Message::SetVolume(command) => command.node,
         Message::Loudness(loudness) => loudness.node,
         _ => return true,
     };

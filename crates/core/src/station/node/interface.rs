@@ -10,7 +10,6 @@ use lanradio_wire::asset::Asset;
 use lanradio_wire::command::Outcome;
 use lanradio_wire::control::{EndReason, Message};
 use lanradio_wire::media::MediaPacket;
-use lanradio_wire::room::Volume;
 use lanradio_wire::{FrameIndex, NodeId, StationId, Term};
 
 /// A node's configuration.
@@ -238,8 +237,6 @@ pub enum Event {
         /// The successor's first frame.
         frame: FrameIndex,
     },
-    /// A command has changed this room's volume to this value.
-    Volume(Volume),
     /// A command that was given here has completed.
     Commanded {
         /// The command's number.

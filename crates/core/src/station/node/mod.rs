@@ -109,7 +109,6 @@ use super::rejections::Rejections;
 pub use super::repair::Repaired;
 pub use super::reporting::REPORT_EVERY;
 use super::reporting::Reporter;
-use super::room::Room;
 use super::supplier::Supplier;
 #[cfg(debug_assertions)]
 #[doc(hidden)]
@@ -122,6 +121,8 @@ pub use lanradio_wire::frames::Frames;
 use departing::Departure;
 use founder::{Founder, Hold};
 use lanradio_wire::election::{CLAIM_AFTER, SILENT_AFTER};
+use lanradio_wire::room::Volume;
+use lanradio_wire::site::SpeakerId;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex, NodeId, StationId, clip};
 use rate_limits::RateLimits;
@@ -211,7 +212,9 @@ struct NodeContext {
     edits: history::Edits,
 
     // This computer as a listener.
-    room: Room,
+    /// `None` if the node plays no sound.
+    volume: Option<Volume>,
+    speaker: Option<SpeakerId>,
     reporter: Reporter,
     delivery: Delivery,
     copying: CopyNeeds,
@@ -281,7 +284,8 @@ impl Node {
             timetable: TimetableRequests::default(),
             outbox: commands::Outbox::default(),
             edits: history::Edits::default(),
-            room: Room::new(config.node),
+            volume: None,
+            speaker: None,
             reporter: Reporter::default(),
             delivery: Delivery::default(),
             copying: CopyNeeds::default(),

@@ -169,7 +169,7 @@ impl NodeContext {
         let others = roster.peers().filter(|(_, peer)| {
             peer.volume.is_some() && !peer.fell_silent && peer.heard_at >= heard_since
         });
-        let rooms = others.count() + usize::from(self.room.volume().is_some());
+        let rooms = others.count() + usize::from(self.volume.is_some());
         self.past.last_end = Some(StationEnd {
             station: self.config.station,
             reason,

@@ -50,7 +50,7 @@ impl NodeContext {
     /// See [`Node::rooms`]. `led` is the term that this node leads, if any.
     pub(super) fn rooms(&self, led: Option<Term>, known_for: Duration) -> u16 {
         let others = self.session.roster.rooms(led, known_for, self.now);
-        u16::try_from(others + usize::from(self.room.volume().is_some())).unwrap_or(u16::MAX)
+        u16::try_from(others + usize::from(self.volume.is_some())).unwrap_or(u16::MAX)
     }
 
     pub(super) fn record_other_station(&mut self) {

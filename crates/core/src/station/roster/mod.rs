@@ -166,15 +166,14 @@ impl Roster {
         }
     }
 
-    /// Stores a node's volume and health. Returns false if the node is not known at this address.
-    pub fn handle_loudness(&mut self, loudness: &Loudness, from: SocketAddr) -> bool {
+    /// Stores a node's volume and health. A node that is not yet known at this address will report them again.
+    pub fn handle_loudness(&mut self, loudness: &Loudness, from: SocketAddr) {
         let peer = self.peers.get_mut(&loudness.node);
-        let Some(peer) = peer.filter(|peer| peer.addr == from) else {
-            return false;
-        };
-        peer.volume = Some(loudness.volume);
-        peer.suffers = loudness.suffers;
-        true
+        if let Some(peer) = peer.filter(|peer| peer.addr == from) {
+            peer.volume = Some(loudness.volume);
+            peer.speaker = loudness.speaker;
+            peer.suffers = loudness.suffers;
+        }
     }
 
     /// Handles an heir's confirmation. Returns false if the node is unknown, since only nodes that have sent a hello can be heirs. With a
@@ -238,6 +237,7 @@ impl Roster {
             readiness: TakeoverReadiness::default(),
             report: None,
             volume: None,
+            speaker: None,
             suffers: false,
             held_to: None,
             own_held_to: None,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use lanradio_wire::election::TakeoverReadiness;
 use lanradio_wire::report::Report;
 use lanradio_wire::room::Volume;
+use lanradio_wire::site::SpeakerId;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{PlanDigest, Term, TrackId};
 
@@ -22,6 +23,8 @@ pub struct Peer {
     pub report: Option<(Report, Instant)>,
     /// Its volume, if it plays sound.
     pub volume: Option<Volume>,
+    /// The id by which the site knows its loudspeaker.
+    pub speaker: Option<SpeakerId>,
     /// Its playback is degraded: it has gaps, or no sound.
     pub suffers: bool,
     /// Its watermark: the last track of the queue up to which it holds everything that is still to be played.

@@ -94,7 +94,7 @@ impl Traffic {
             Message::Report(_) => Traffic::Reports,
             Message::Probe(_) | Message::Time(_) => Traffic::Time,
             Message::Command(_) | Message::Done(_) | Message::Hush(_) => Traffic::Commands,
-            Message::SetVolume(_) | Message::Loudness(_) => Traffic::Volumes,
+            Message::Loudness(_) => Traffic::Volumes,
             Message::Held(_) => Traffic::HeldTracks,
             Message::Subscribe(_) | Message::Subscription(_) | Message::Forwarded(_) => {
                 Traffic::Subscriptions

@@ -65,7 +65,6 @@ impl World {
                     .map_or("?".into(), |host| host.to_string());
                 format!("hands over to {to} from frame {frame}")
             }
-            Event::Volume(volume) => format!("is heard at {} %", volume.percent),
             Event::Commanded { outcome, .. } => format!("is answered: {outcome:?}"),
             Event::LiveSkipped => "is told to end its live sound".into(),
             Event::Renamed { .. } => return None,

@@ -135,12 +135,11 @@ fn box_that_has_lost_its_file_does_not_reset_its_volume() {
 }
 
 #[test]
-fn volume_that_is_changed_in_the_room_is_stored() {
+fn volume_that_a_rule_sets_in_the_room_is_stored() {
     let mut world = World::of(&["bar"]);
     let (percent, is_muted) = (42, true);
-    world.input(0, |site, _| {
-        site.handle_volume(Volume { percent, is_muted })
-    });
+    world.edit(0, volume("bar", VolumeChange::Mute(is_muted)));
+    world.input(0, |site, _| site.handle_volume_rule(percent));
     world.stop(0);
     world.reboot(&[0]);
     assert_eq!(

@@ -2,7 +2,7 @@
 
 use lanradio_core::site::room_settings::DELAY;
 use lanradio_core::site::{Edit, GuestMode, Replacement};
-use lanradio_wire::room::{Volume, VolumeChange};
+use lanradio_wire::room::VolumeChange;
 use lanradio_wire::site::Value;
 
 use super::world::{MS, SECOND, World};
@@ -139,10 +139,7 @@ fn edit_that_waits_for_a_dead_speaker_does_not_undo_a_later_one() {
             .submit(0, Edit::Volumes(None, VolumeChange::To(50)))
             .unwrap();
         world.run(700 * MS);
-        let (percent, is_muted) = (20, false);
-        world.input(1, |site, _| {
-            site.handle_volume(Volume { percent, is_muted })
-        });
+        world.input(1, |site, _| site.handle_volume_rule(20));
         world.run(10 * SECOND);
         assert_eq!(world.seen(0, 1).unwrap().info.volume.percent, 20);
     }

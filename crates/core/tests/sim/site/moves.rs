@@ -1,7 +1,8 @@
 //! Temporary moves and temporary stations. The timetable decides when they end, so these tests do that in its place.
 
 use lanradio_core::site::{
-    Edit, Move, Refusal, Tuning, WayBack, backup, temporary_moves, temporary_stations,
+    Edit, Move, Refusal, Tuning, WayBack, backup, backup_with_stations, temporary_moves,
+    temporary_stations,
 };
 use lanradio_wire::site::{Key, Value};
 
@@ -120,6 +121,45 @@ fn backup_has_the_home_of_a_room_and_no_temporary_station() {
     );
     world.edit(0, Edit::Import(values));
     assert_tuned(&world, &[0], "main", false);
+}
+
+/// A move that has no way back, because it leaves no opening hours.
+fn play_in(room: &str, station: &str) -> Edit {
+    Edit::Move(Move {
+        is_station_temporary: true,
+        ..Move::lasting(room.into(), Some(station.into()))
+    })
+}
+
+#[test]
+fn backup_has_what_a_room_did_before_its_temporary_stations() {
+    let mut world = World::of(&["bar", "hall", "yard"]);
+    world.edit(0, Edit::Tune("hall".into(), Some("jazz".into())));
+    world.edit(0, Edit::Tune("yard".into(), None));
+    for room in ["bar", "hall", "yard"] {
+        world.edit(0, play_in(room, "news"));
+    }
+    world.edit(0, play_in("hall", "sport"));
+    let values = backup(world.site(0).document());
+    let with_rule = backup_with_stations(world.site(0).document(), |name| name == "news");
+
+    world.edit(0, Edit::Import(values));
+    let tunings = [0, 1, 2].map(|host| world.settings(host).tuning.clone());
+    let jazz = Tuning::Station("jazz".into());
+    assert_eq!(tunings, [Tuning::Automatic, jazz, Tuning::Off]);
+    world.edit(0, Edit::Import(with_rule));
+    assert_tuned(&world, &[0, 2], "news", false);
+}
+
+#[test]
+fn room_that_is_removed_from_a_temporary_station_returns_to_its_home() {
+    let mut world = World::of(&["bar", "hall"]);
+    world.edit(0, Edit::Tune("hall".into(), Some("jazz".into())));
+    world.edit(0, play_in("hall", "news"));
+    world.reboot(&[0]);
+    world.edit(0, Edit::Remove("hall".into()));
+    world.reboot(&[0, 1]);
+    assert_tuned(&world, &[1], "jazz", false);
 }
 
 #[test]

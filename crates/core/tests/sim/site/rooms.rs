@@ -155,6 +155,24 @@ fn removed_room_does_not_return_from_an_old_disk_but_does_when_it_runs() {
 }
 
 #[test]
+fn removed_room_returns_with_its_name_tone_and_channel() {
+    let mut world = World::of(&["bar", ""]);
+    world.edit(0, Edit::Rename(world.id(1), Some("hall".into())));
+    world.edit(0, Edit::Set("hall".into(), &BASS, Value::Number(3)));
+    let left = Value::Text("left".into());
+    world.edit(0, Edit::Set("hall".into(), &CHANNEL, left));
+    world.edit(0, volume("hall", 30));
+    let before = world.settings(1).clone();
+    world.reboot(&[0]);
+    world.edit(0, Edit::Remove("hall".into()));
+    assert_eq!(rooms(&world, 0), [("bar".into(), 1)]);
+    world.reboot(&[0, 1]);
+    assert_eq!(*world.settings(1), before);
+    world.reboot(&[0]);
+    assert_eq!(rooms(&world, 0)[1], ("hall".into(), 1));
+}
+
+#[test]
 fn visitor_leaves_no_trace_and_starts_afresh() {
     let mut world = World::of(&["bar"]);
     let guest = world.add("guest", false);
