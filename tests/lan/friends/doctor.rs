@@ -245,6 +245,21 @@ fn sender_whose_firewall_admits_no_connections_says_so_and_so_does_its_doctor() 
 }
 
 #[test]
+fn library_behind_a_firewall_is_a_problem_with_nothing_on_air() {
+    let lan = Lan::new(2);
+    drop_at(&lan, HERE, "iifname lan0 tcp flags & (syn | ack) == syn");
+    let studio = Studio::new();
+    studio.tone("song.wav", 1_000, 440.0);
+    let _kitchen = listener(&lan, 0, "kitchen", "");
+    let library = format!("--library {}", studio.dir.display());
+    let office = listener(&lan, HERE, "office", &library);
+    office.wait_stderr("kitchen cannot connect to office");
+    office.wait_stderr("sudo ufw allow 5004:5035,7777/tcp");
+    let site = json(lan.run(0, "rooms --json"));
+    assert_eq!(site["problems"][0]["code"], "no_connection", "{site:#}");
+}
+
+#[test]
 fn nodes_are_found_without_multicast_and_their_delivery_is_shown() {
     let lan = Lan::new(3);
     lan.hosts.iter().for_each(|host| filter(host, MULTICAST));
