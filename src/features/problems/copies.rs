@@ -48,7 +48,7 @@ fn condition(code: Code, holder: &str, failure: &Failure<'_>) -> Condition {
     let (text, remedy) = if code == Code::NoConnection {
         (
             format!(
-                "{copiers} cannot connect to {holder}, so its music and sounds may be missing, and a takeover may fail"
+                "music and sounds may be missing, and a takeover may fail, because {copiers} cannot connect to {holder}"
             ),
             format!("open the firewall of {holder}; the log of that computer says how"),
         )

@@ -6,7 +6,7 @@ use crate::reporting::monitor::problem::Code;
 use lanradio_sys::system::firewall;
 use lanradio_wire::command::Change;
 
-const BLOCKED: &str = "Hall, Kitchen cannot connect to Office, so its music and sounds may be missing, and a takeover may fail.";
+const BLOCKED: &str = "Music and sounds may be missing, and a takeover may fail, because Hall, Kitchen cannot connect to Office.";
 
 /// Two rooms with these flags, and a sender whose connections are in this state from its start.
 fn building(tcp: Tcp, rooms: &Flags) -> (World, Id, [Id; 2]) {
