@@ -99,7 +99,8 @@ pub struct Done {
     /// For an edit of the site: whether a disk has it. Only a volume or a move is confirmed without that.
     #[serde(skip_serializing_if = "Option::is_none")]
     stored: Option<bool>,
-    /// For a change of something saved: the id by which `POST /api/v1/site/undo` takes it back.
+    /// For a change of something saved: the id by which `POST /api/v1/site/undo` takes it back. For `remove` and `clear`: the `edit`
+    /// of `POST /api/v1/undo`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Option<String>"))]
     change: Option<ChangeId>,
@@ -117,6 +118,14 @@ impl Done {
         change: None,
         replaced: false,
     };
+
+    /// The response to an edit of the queue that can be undone, by the number of its command.
+    pub(crate) fn undoable(command: u64) -> Done {
+        Done {
+            change: Some(command.into()),
+            ..Done::PLAIN
+        }
+    }
 
     /// Whether this was an edit of the site, and every room that it concerns has applied it.
     pub fn is_applied(self) -> bool {

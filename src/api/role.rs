@@ -18,7 +18,7 @@ impl Request for GetRole {
 }
 
 /// The response to [`GetRole`].
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Me {
     /// The client's role.
@@ -29,6 +29,9 @@ pub struct Me {
     pub may_upload: bool,
     /// How many wishes of one guest can wait.
     pub wish_limit: u16,
+    /// For a guest: the digits with which the ids of its own wishes end, on every computer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wish_tag: Option<String>,
     /// The address from which the request came. Behind a proxy or NAT, it is not the client's own.
     pub address: IpAddr,
     /// The network of that address, which explains why a client is a viewer.

@@ -143,6 +143,7 @@ export const texts = {
   'Only staff can do that.': 'Das darf nur das Personal.',
   'This file is too large.': 'Diese Datei ist zu groß.',
   'There is no space for this file.': 'Für diese Datei ist kein Platz.',
+  'This file is damaged. Only {length} of it can be played.': 'Diese Datei ist beschädigt. Nur {length} davon lassen sich abspielen.',
   'This file cannot be played here.': 'Diese Datei kann hier nicht abgespielt werden.',
   'That did not work. Try again, or ask the staff.': 'Das hat nicht geklappt. Versuche es noch einmal oder frage das Personal.',
   'The connection was lost.': 'Die Verbindung wurde unterbrochen.',

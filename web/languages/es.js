@@ -143,6 +143,7 @@ export const texts = {
   'Only staff can do that.': 'Solo el personal puede hacer eso.',
   'This file is too large.': 'Este archivo es demasiado grande.',
   'There is no space for this file.': 'No hay espacio para este archivo.',
+  'This file is damaged. Only {length} of it can be played.': 'Este archivo está dañado. Solo se pueden reproducir {length}.',
   'This file cannot be played here.': 'Este archivo no se puede reproducir aquí.',
   'That did not work. Try again, or ask the staff.': 'No funcionó. Inténtalo de nuevo o pregunta al personal.',
   'The connection was lost.': 'Se perdió la conexión.',

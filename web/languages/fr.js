@@ -144,6 +144,7 @@ export const texts = {
   'Only staff can do that.': 'Cette action est réservée au personnel.',
   'This file is too large.': 'Ce fichier est trop volumineux.',
   'There is no space for this file.': 'Il n’y a plus de place pour ce fichier.',
+  'This file is damaged. Only {length} of it can be played.': 'Ce fichier est endommagé. Seules {length} peuvent être lues.',
   'This file cannot be played here.': 'Ce fichier ne peut pas être lu ici.',
   'That did not work. Try again, or ask the staff.': 'Cela n’a pas fonctionné. Réessayez ou adressez-vous au personnel.',
   'The connection was lost.': 'La connexion a été perdue.',

@@ -51,7 +51,7 @@ function open(url) {
   const source = new EventSource(url);
   /** @type {{ [R in 'queue' | 'rooms' | 'site']: (data: ResponseOf<R>) => void } & { alive: () => void }} */
   const handlers = {
-    queue: queue => update({ queue: received(queue, state.queue) }),
+    queue: queue => update({ queue: received(queue) }),
     rooms: ({ rooms }) => update({ peers: rooms }),
     site: handleSite,
     alive: () => {},
@@ -72,14 +72,11 @@ function open(url) {
 
 /**
  * @param {QueueJson | Queue} queue
- * @param {Queue} before
  * @returns {Queue}
  */
-function received(queue, before) {
+function received(queue) {
   const beyond = queue.waiting - queue.songs.filter(song => song.state === 'waiting').length;
-  const last = before.songs.length ? before.songs : before.ended;
-  const hasEnded = !queue.total && !before.waiting;
-  return { ...queue, at: now(), beyond, ended: hasEnded ? last : undefined };
+  return { ...queue, at: now(), beyond };
 }
 
 /** @param {Site} site */
@@ -110,10 +107,7 @@ async function poll() {
   const { path } = request;
   if (document.hidden || state.lock || showsOwnStation() || !shownStation() || polled === path) return;
   polled = path;
-  const queue = await call(request).then(
-    queue => received(queue, state.otherQueue),
-    error => (error.status === 404 ? received(EMPTY_QUEUE, state.otherQueue) : state.otherQueue),
-  );
+  const queue = await call(request).then(received, error => (error.status === 404 ? received(EMPTY_QUEUE) : state.otherQueue));
   if (polled !== path) return;
   polled = '';
   update({ otherQueue: queue });

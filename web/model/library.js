@@ -6,7 +6,7 @@ import { command } from './commands.js';
 import { press, submit } from './edits.js';
 import { hoursFor } from './hours.js';
 import { call } from './node.js';
-import { upcoming } from './queue.js';
+import { upcoming, whenNextPlays } from './queue.js';
 import { get, post } from './requests.js';
 import { queueTopic, shownStation, showsOwnStation, stationLabel, toStation, usedStations } from './stations.js';
 import { notify, state } from './store.js';
@@ -30,7 +30,7 @@ export async function enqueue(choice, name, when) {
   const response = await command(toStation(post('enqueue', { ...choice, when, interlude })), { topic: queueTopic() });
   if (!response) return;
   const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
-  const message = when === 'next' ? `${what} plays next` : `Added ${what} to the queue`;
+  const message = when === 'next' ? `${what} ${whenNextPlays()}` : `Added ${what} to the queue`;
   notify(`${message}${where}${response.skipped ? `. Left out ${count(response.skipped, 'unavailable song')}.` : ''}`);
 }
 

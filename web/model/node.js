@@ -112,8 +112,8 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   if (response.ok) return withProgress(response, timer.progress);
   checkGateway(response);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
-  const { code, error, side_effects } = (await response.json().catch(() => null)) ?? {};
-  throw new Refusal(response.status, refusalText(code, error ?? `the request failed (HTTP ${response.status})`), { code, side_effects });
+  const { code, error, plain, side_effects } = (await response.json().catch(() => null)) ?? {};
+  throw new Refusal(response.status, refusalText(code, plain ?? error ?? `the request failed (HTTP ${response.status})`), { code, side_effects });
 }
 
 /**

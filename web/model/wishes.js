@@ -1,28 +1,16 @@
-// A guest's wishes. The browser remembers how to recognise them, so that it can offer to withdraw them.
+// A guest's wishes. The node says how to recognise them, so that the page can offer to withdraw them.
 
 /** @import { Choice, Entry } from './types.js' */
 
-import { recallJson, remember } from './browser.js';
 import { command } from './commands.js';
 import { t } from './language.js';
 import { post } from './requests.js';
+import { client } from './session.js';
 import { queueTopic, shownStation, toStation } from './stations.js';
 import { notify, state } from './store.js';
 
-/** A guest gets another tag with each new IP address. */
-const MOST_TAGS = 10;
-
-/** The tags of this guest, oldest first. @type {string[]} */
-let tags = recallJson('wishes') ?? [];
-
-/**
- * The second half of a wish's id stands for its guest. The first half changes when the queue is replaced around the wish.
- * @param {string} id
- */
-const tagOf = id => id.slice(16);
-
 /** @param {Entry} song */
-export const isOwnWish = song => song.wish && song.state === 'waiting' && tags.includes(tagOf(song.id));
+export const isOwnWish = song => song.wish && song.state === 'waiting' && Boolean(client.wish_tag) && song.id.endsWith(client.wish_tag);
 
 /**
  * The tag of a wish that staff have made is 0.
@@ -46,8 +34,6 @@ export async function wish(choice, name) {
   const response = await command(toStation(post('enqueue', { ...choice, when: 'wish' }), station), { topic: queueTopic() });
   const song = response?.first;
   if (!song) return;
-  tags = [...new Set([...tags, tagOf(song)])].slice(-MOST_TAGS);
-  remember('wishes', JSON.stringify(tags));
   notify(t('Your wish “{name}” is in the queue', { name }), { label: t('Undo'), run: () => withdraw(song, name, station) });
 }
 

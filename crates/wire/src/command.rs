@@ -146,6 +146,9 @@ pub enum Change {
     /// Keep the station's media off multicast from now on.
     #[n(18)]
     Unicast,
+    /// Seek to this frame, but only while this song is playing.
+    #[n(19)]
+    SeekIn(#[n(0)] TrackId, #[n(1)] u64),
 }
 
 /// The edit that an undo takes back.

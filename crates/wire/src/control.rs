@@ -350,7 +350,7 @@ impl Message {
             Message::Loudness(loudness) => within(loudness.volume.percent <= MAX_VOLUME, "volume"),
             Message::Hush(hush) => within(hush.from.0.max(hush.until.0) <= limit, "frames"),
             Message::Command(command) => match command.change {
-                Change::Seek(frame) => within(frame < limit, "seek"),
+                Change::Seek(frame) | Change::SeekIn(_, frame) => within(frame < limit, "seek"),
                 Change::SeekBy(frames) => within(frames.unsigned_abs() < limit, "seek"),
                 Change::Buffer(ms) => within(BUFFER_MS.contains(&ms), "buffer"),
                 _ => Ok(()),

@@ -12,7 +12,7 @@ use crate::api::endpoint::{set_fields, with_id};
 use crate::api::error::RequestError;
 use crate::api::request::{Done, Request};
 use lanradio_catalog::{AlbumId, Catalog, SongId, Years};
-use lanradio_core::site::Saved;
+use lanradio_core::site::{ChangeId, Saved};
 use lanradio_core::station::queue::{EntryId, Label};
 
 calls! {
@@ -250,6 +250,10 @@ pub struct Added {
     pub(crate) title: String,
     /// The artist of the first added song.
     pub(crate) artist: String,
+    /// If the songs have replaced the queue: the `edit` by which `POST /api/v1/undo` takes that back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub(crate) change: Option<ChangeId>,
 }
 
 impl Enqueue {
@@ -371,6 +375,7 @@ impl From<Enqueued> for Added {
             first: enqueued.ids.first().map(EntryId::to_string),
             title: enqueued.title,
             artist: enqueued.artist,
+            change: None,
         }
     }
 }

@@ -97,7 +97,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::SlowDevice => of_room(
             Code::OutOfStep,
             format!("{name} plays late, because the buffer is too short for its loudspeaker's latency"),
-            &format!("use --buffer {subject} where the music is sent, or a loudspeaker with less latency"),
+            &format!("use --buffer {subject} where the music is sent, or use a loudspeaker with less latency"),
         ),
         Cause::OwnBuffer => of_room(
             Code::OutOfStep,

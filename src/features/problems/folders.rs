@@ -92,7 +92,7 @@ fn incomplete_playlists(snapshot: &Snapshot) -> Option<Condition> {
     let condition = Condition::new(
         Code::PlaylistIncomplete,
         format!("{which} entries that are not in the library"),
-        "see them with lanradio playlist show NAME, and correct or remove them in the file",
+        "correct or remove them in the file; lanradio playlist show NAME lists them",
     );
     Some(condition.about("playlists"))
 }

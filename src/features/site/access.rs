@@ -102,10 +102,10 @@ impl From<WithdrawalCall> for ForwardCall {
     }
 }
 
-/// The tag by which a guest's wishes are recognised: a hash of the guest's address.
-fn tag_of(guest: IpAddr) -> u32 {
+/// The tag by which a guest's wishes are recognised: a hash of the guest's address. It is never 0, which is the staff's tag.
+pub(crate) fn tag_of(guest: IpAddr) -> u32 {
     let hash = blake3::hash(guest.to_string().as_bytes());
-    u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+    u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])).max(1)
 }
 
 /// Restricts a guest's request to a single song, and tags it.

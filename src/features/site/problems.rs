@@ -97,7 +97,7 @@ fn setting_name(key: &Key, site: &Site) -> String {
             let room = view.find_room(id).map_or("a room", |room| room.name());
             format!("the {} of {room}", column.trim_end_matches(" us"))
         }
-        ("rules", id) => format!("rule {id} of the timetable"),
+        ("rules", _) => "a rule of the timetable".into(),
         ("days", _) => "the special days".into(),
         (table, _) => format!("the {table}"),
     }

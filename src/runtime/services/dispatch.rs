@@ -128,6 +128,8 @@ impl<P: Platform> Services<P> {
                 || access::runs_node(caller, &self.site),
             may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
             wish_limit: guests.wish_limit,
+            wish_tag: (role == Role::Guest)
+                .then(|| format!("{:08x}", access::tag_of(caller.device()))),
             address: caller.addr.ip(),
             network,
         }

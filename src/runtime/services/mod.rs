@@ -366,6 +366,7 @@ impl<P: Platform> Services<P> {
             clock: self.timetable.clock_offer(),
             sounds: self.timetable.sounds_digest(),
             faults: self.problems.own_faults(&self.site),
+            has_announcement: self.announce.has_incoming_clip(),
         });
     }
 

@@ -85,10 +85,12 @@ impl<P: Platform> Services<P> {
         let now = self.now();
         let node = self.participant.member.engine.node();
         match room::volume_edit(request.rooms, request.change, node, &self.site) {
-            Ok(edit) => {
-                self.site_service
-                    .handle_edit(request.number, edit, reply, &mut self.site, now)
-            }
+            Ok(edit) => self.site_service.handle_edit(
+                EditSite::new(request.number, edit),
+                reply,
+                &mut self.site,
+                now,
+            ),
             Err(error) => reply.refuse(error),
         }
     }

@@ -322,3 +322,20 @@ fn seek_is_cancelled_when_its_sender_dies() {
     assert!(world[room].says("the seek was cancelled"));
     assert!(matches!(world[room].runs()[..], [("hour", _, 300..)]));
 }
+
+#[test]
+fn seek_that_names_a_song_does_nothing_in_the_next_one() {
+    let mut world = World::with(&["a", "b"]);
+    let room = world.listen("room", &super::flags());
+    world.send("kitchen", &["a", "b"], &super::flags());
+    world.run(3.0);
+    let [a, b] = ["a", "b"].map(|song| world.song(room, song));
+    world.change(room, Change::Next(None));
+    for (song, has_jumped) in [(a, false), (b, true)] {
+        world.run(1.0);
+        world.change(room, Change::SeekIn(song, 1_000));
+        world.run(2.0);
+        let position = world.queue(room)["position_ms"].as_u64().unwrap();
+        assert_eq!(position >= 20_000, has_jumped, "{position}");
+    }
+}

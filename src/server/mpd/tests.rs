@@ -70,6 +70,7 @@ fn respond(call: MockCall) {
             may_upload: true,
             role: Role::Staff,
             wish_limit: 3,
+            wish_tag: None,
             address: [127, 0, 0, 1].into(),
             network: crate::api::access::ClientNetwork::Local,
         })),

@@ -27,9 +27,11 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     phone.enter("#voice", studio.path("long.wav").to_str().unwrap());
     phone.wait("$('#announced').textContent.includes('Sent long.wav. It will play in')");
     room.await_tone(2_500.0, true);
+    phone.wait("$('.banner')?.textContent.includes('An announcement is playing in')");
     phone.tap("Stop all announcements");
     phone.shows(".toast p", &["Stopped the announcement"]);
     room.await_tone(2_500.0, false);
+    phone.wait("!$('#cancel')");
 }
 
 #[test]

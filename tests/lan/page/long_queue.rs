@@ -72,6 +72,7 @@ fn the_page_shows_a_window_of_a_full_queue_and_searches_all_of_it() {
                         role: Role::Staff,
                         may_upload: true,
                         wish_limit: 1,
+                        wish_tag: None,
                         address: std::net::Ipv4Addr::LOCALHOST.into(),
                         network: ClientNetwork::Local,
                     }));

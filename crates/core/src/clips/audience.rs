@@ -182,6 +182,7 @@ mod tests {
             fixed: Default::default(),
             version: None,
             lacks_device: false,
+            has_announcement: false,
             replaces: Vec::new(),
             name: name.into(),
             info: Speaker {

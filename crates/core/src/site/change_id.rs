@@ -39,3 +39,10 @@ impl TryFrom<String> for ChangeId {
             .map_err(|_| "the id of a change has 16 hexadecimal digits")
     }
 }
+
+/// An edit of a queue is identified by the number of its command.
+impl From<u64> for ChangeId {
+    fn from(command: u64) -> ChangeId {
+        ChangeId(command)
+    }
+}

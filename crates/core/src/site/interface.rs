@@ -61,6 +61,8 @@ pub struct Activity {
     pub sounds: u64,
     /// See `Presence::faults`.
     pub faults: Vec<Fault>,
+    /// Its room is playing an announcement to chosen rooms, or is about to.
+    pub has_announcement: bool,
 }
 
 /// Where a datagram goes.

@@ -190,6 +190,7 @@ impl Site {
                 has_saved: false,
                 rooms_digest: None,
                 left: None,
+                has_announcement: None,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -439,6 +440,7 @@ impl Site {
             clock: self.activity.clock,
             sounds: self.activity.sounds,
             faults: self.activity.faults.clone(),
+            has_announcement: self.activity.has_announcement.then_some(true),
             station: Some(station.clone()),
             has_saved: membership::has_saved(&self.document),
             ..self.presence.clone()

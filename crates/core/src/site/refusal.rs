@@ -23,7 +23,7 @@ pub enum Refusal {
     )]
     Fixed { room: String, flag: &'static str },
     #[error(
-        "{0} is tied to its station, by --station or because it sends; run lanradio listen there without that flag or setting"
+        "{0} is tied to its station, because it sends or has its own setting (--station); run lanradio listen there without that flag or setting"
     )]
     Tied(String),
     #[error("{0} runs an older lanradio, which does not have that setting; update that computer")]
@@ -59,7 +59,7 @@ pub enum Refusal {
     )]
     TooManyRadios(usize),
     #[error(
-        "this address has a login, which anybody on the network could read; give the site a passphrase with lanradio key, or play the address with lanradio send"
+        "this address has a login, which anybody on the network could read; give the site a passphrase with lanradio key, or run lanradio send with the address"
     )]
     LoginWithoutPassphrase,
     #[error("the site remembers no change that can be undone")]

@@ -66,6 +66,8 @@ pub struct SpeakerView {
     pub version: Option<String>,
     /// It reports that its sound device is missing or broken.
     pub lacks_device: bool,
+    /// It is playing an announcement to chosen rooms, or is about to.
+    pub has_announcement: bool,
     /// The speakers whose place it has taken, oldest first.
     pub replaces: Vec<SpeakerId>,
 }
@@ -282,6 +284,7 @@ impl SpeakerView {
             },
             node: Some(node),
             version: Some(presence.version.clone()),
+            has_announcement: presence.has_announcement == Some(true),
             lacks_device: presence
                 .faults
                 .iter()
@@ -311,6 +314,7 @@ impl SpeakerView {
             node: None,
             version: None,
             lacks_device: false,
+            has_announcement: false,
             replaces: row.replaces(),
         };
         view.with_home(row, tunings)

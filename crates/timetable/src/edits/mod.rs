@@ -418,7 +418,7 @@ impl<'a> Editor<'a> {
     fn rule(&self, id: RuleId) -> Result<&'a Rule, Refusal> {
         self.table.rule(id).ok_or_else(|| {
             Refusal::NotFound(format!(
-                "there is no rule {id}; lanradio schedule lists the rules"
+                "there is no rule with that id; compare {id} with the list of lanradio schedule"
             ))
         })
     }

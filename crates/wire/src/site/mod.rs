@@ -317,6 +317,7 @@ mod tests {
             has_saved: false,
             rooms_digest: None,
             left: None,
+            has_announcement: None,
         }
     }
 

@@ -74,6 +74,9 @@ pub struct Presence {
     /// The id of the site that a user has just told it to leave. The other nodes of that site follow it.
     #[n(17)]
     pub left: Option<u64>,
+    /// True while its room has an announcement to chosen rooms. It is `None` otherwise, which keeps the usual beacon short.
+    #[n(18)]
+    pub has_announcement: Option<bool>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.

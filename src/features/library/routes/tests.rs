@@ -34,6 +34,7 @@ async fn ask(library: &SiteLibrary, role: Role, method: &str, path: &str) -> (u1
                 may_read: true,
                 may_upload: true,
                 wish_limit,
+                wish_tag: None,
                 address: [127, 0, 0, 1].into(),
                 network: crate::api::access::ClientNetwork::Local,
             }));

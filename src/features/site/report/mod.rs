@@ -133,6 +133,9 @@ pub struct Room {
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
+    /// True while an announcement to chosen rooms is playing or waiting in it. Otherwise it is left out.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub announcement: bool,
     /// Its speakers, sorted by id.
     pub speakers: Vec<Speaker>,
 }
@@ -357,6 +360,7 @@ impl Room {
                 .all(|speaker| !speaker.info.fixed.station),
             volume_percent: Some(main.info.volume.percent),
             muted: main.info.volume.is_muted,
+            announcement: room.speakers.iter().any(|speaker| speaker.has_announcement),
             speakers: room
                 .speakers
                 .iter()

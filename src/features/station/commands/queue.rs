@@ -269,7 +269,14 @@ fn carry_out(
                 SeekTo::At(ms) => (Some(ms), None),
                 SeekTo::By(ms) => (None, Some(ms)),
             };
-            send(client, &Seek { to_ms, by_ms })
+            send(
+                client,
+                &Seek {
+                    to_ms,
+                    by_ms,
+                    song: None,
+                },
+            )
         }
         QueueCommand::Remove(_) => {
             for removal in songs.removals(command.numbers())? {

@@ -136,6 +136,8 @@ pub(crate) struct Seek {
     pub(crate) to_ms: Option<u64>,
     /// A step forwards, or backwards if it is negative; at most a year.
     pub(crate) by_ms: Option<i64>,
+    /// With `to_ms`: seeks only if this is the current song.
+    pub(crate) song: Option<QueuedSong>,
 }
 
 impl Command for Seek {
@@ -149,9 +151,15 @@ impl Command for Seek {
                 "no song is longer than a year; give to_ms or by_ms in milliseconds",
             )),
         };
-        let seek = match (self.to_ms, self.by_ms) {
-            (Some(ms), None) => Change::Seek(frames_of(ms)?),
-            (None, Some(ms)) => Change::SeekBy(frames_of(ms.unsigned_abs())? as i64 * ms.signum()),
+        let seek = match (self.to_ms, self.by_ms, self.song) {
+            (Some(ms), None, None) => Change::Seek(frames_of(ms)?),
+            (Some(ms), None, Some(song)) => Change::SeekIn(song.0, frames_of(ms)?),
+            (None, Some(ms), None) => {
+                Change::SeekBy(frames_of(ms.unsigned_abs())? as i64 * ms.signum())
+            }
+            (None, Some(_), Some(_)) => {
+                return Err(invalid("a seek that names its song needs to_ms"));
+            }
             _ => return Err(invalid("seek needs to_ms or by_ms: a time in milliseconds")),
         };
         change(cx, seek).await
@@ -295,7 +303,7 @@ impl Command for SetRepeat {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Undo {
-    /// The `id` of the `remove`, `clear` or `enqueue` command to take back, instead of the latest.
+    /// The edit to take back instead of the latest: the `change` in the response to `remove`, `clear` or `enqueue`, or that command's `id`.
     #[serde(skip_serializing_if = "Option::is_none")]
     edit: Option<String>,
 }
@@ -362,5 +370,9 @@ impl Command for SetVolume {
 
 async fn change(cx: Context<ChangeQueue>, change: Change) -> HttpResult<Done> {
     let number = cx.number;
-    cx.send(ChangeQueue { number, change }).await
+    let done = cx.send(ChangeQueue { number, change }).await?;
+    Ok(match change {
+        Change::Remove(_) | Change::Clear => Done::undoable(number),
+        _ => done,
+    })
 }

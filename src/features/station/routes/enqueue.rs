@@ -29,12 +29,16 @@ impl Command for EnqueueBody {
     async fn handle(self, cx: Context<Enqueue>) -> HttpResult<Added> {
         let enqueue = to_request(self, cx.number)?;
         let opens_address = enqueue.opens_address();
+        let change = (enqueue.when == When::Replace).then(|| cx.number.into());
         match add(&cx, enqueue).await {
             Err(RequestError::Timeout) if opens_address => Err(RequestError::new(
                 ErrorCode::Timeout,
                 "this address is slow to answer; the music plays on, and changes only if it answers within half a minute",
             )),
-            result => result,
+            result => result.map(|mut added| {
+                added.change = change;
+                added
+            }),
         }
     }
 }

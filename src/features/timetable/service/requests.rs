@@ -265,7 +265,9 @@ impl TimetableService {
         cx: &mut Context<'_>,
     ) {
         let Some(rule) = self.table.rule(id) else {
-            let why = format!("there is no rule {id}; lanradio schedule lists the rules");
+            let why = format!(
+                "there is no rule with that id; compare {id} with the list of lanradio schedule"
+            );
             return reply.refuse(Refusal::NotFound(why).into());
         };
         let now = cx.now();

@@ -1,5 +1,7 @@
 //! Undoing `clear`, `remove` and replacements.
 
+use serde_json::json;
+
 use super::super::{Id, World, flags, looped, no_standby};
 use super::wishes::ask;
 use super::{JAZZ, everything, is_playing, offer_many, on_air, rooms, save_radio};
@@ -318,4 +320,46 @@ fn long_replacement_gives_way_to_a_long_queue() {
     world.undo(hall).unwrap();
     world.run(5.0);
     assert!(world.titles(hall) == before);
+}
+
+#[test]
+fn undo_takes_back_the_change_that_a_response_has_named() {
+    let (mut world, hall, bar, _) = on_air(60, &flags());
+    let post = |world: &mut World, node: Id, route: &str, body: serde_json::Value| {
+        let path = format!("/api/v1/{route}");
+        let response = world.fetch_from(world[node].addr, node, &path, Some(&body.to_string()));
+        world.run(1.0);
+        response
+    };
+    let [b, c] = ["b", "c"].map(|song| json!({ "song": world.song(hall, song).to_string() }));
+    let (_, own) = post(&mut world, hall, "remove", b);
+    let (_, other) = post(&mut world, bar, "remove", c);
+    assert_eq!(
+        post(&mut world, hall, "undo", json!({ "edit": own["change"] })).0,
+        200
+    );
+    assert_eq!(world.titles(bar), ["a*", "b"]);
+
+    let (_, replaced) = post(
+        &mut world,
+        hall,
+        "enqueue",
+        json!({ "folder": "", "when": "replace" }),
+    );
+    assert_eq!(
+        post(&mut world, bar, "undo", json!({ "edit": other["change"] })).0,
+        409
+    );
+    assert!(replaced["change"].is_string());
+    assert_eq!(
+        post(
+            &mut world,
+            bar,
+            "undo",
+            json!({ "edit": replaced["change"] })
+        )
+        .0,
+        200
+    );
+    assert_eq!(world.titles(bar), ["a*", "b"]);
 }

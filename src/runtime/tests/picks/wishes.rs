@@ -255,3 +255,22 @@ fn guest_withdraws_only_an_own_waiting_wish_through_any_node() {
     );
     assert_eq!(world.titles(hall), ["b", "x*", "c"]);
 }
+
+#[test]
+fn every_node_tells_a_guest_the_tag_of_its_own_wishes() {
+    let (mut world, hall, bar, _) = on_air(60, &flags());
+    world
+        .edit_site(hall, Edit::Guests(GuestMode::Wishes))
+        .unwrap();
+    world.run(1.0);
+    let [guest, other] = [98, 99].map(|host| SocketAddr::from(([10, 0, 0, host], 40_000)));
+    let enqueue = world.choose(&["x"], When::Wish);
+    let wish = world.ask_from(guest, hall, enqueue).unwrap().ids[0].to_string();
+    for (from, node) in [(guest, hall), (guest, bar), (other, bar)] {
+        let (_, me) = world.fetch_from(from, node, "/api/v1/me", None);
+        assert_eq!(
+            wish.ends_with(me["wish_tag"].as_str().unwrap()),
+            from == guest
+        );
+    }
+}

@@ -86,6 +86,7 @@ impl Planning<'_> {
             Change::Previous
             | Change::Play(_)
             | Change::Seek(_)
+            | Change::SeekIn(..)
             | Change::SeekBy(_)
             | Change::Pause
             | Change::Toggle
@@ -112,6 +113,13 @@ impl Planning<'_> {
             }
             Change::Play(id) => self.play(id)?,
             Change::Seek(frame) => self.seek(|_| frame)?,
+            Change::SeekIn(id, frame) => {
+                // The song may have ended since the user saw it, and the position means nothing in the next one.
+                let song = self.plan.queue().resolve(id).map(|entry| entry.id);
+                if self.heard().is_ok_and(|(heard, _)| Some(heard) == song) {
+                    self.seek(|_| frame)?;
+                }
+            }
             Change::SeekBy(by) => self.seek(|at| at.saturating_add_signed(by))?,
             Change::Pause | Change::Toggle if !is_paused => self.pause(Pause::User),
             Change::Pause if pause == Some(Pause::Idle) => self.apply(Op::Pause(Some(Pause::User))),

@@ -103,6 +103,7 @@ fn presence(n: usize) -> Presence {
         has_saved: false,
         rooms_digest: None,
         left: None,
+        has_announcement: None,
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,
