@@ -3,6 +3,8 @@
 //! A message says what is wrong, and then lists remedies as clauses. Those that name a command or a flag are of no use on a phone, so the
 //! API sends a second wording without them.
 
+use serde::{Deserialize, Serialize};
+
 /// What separates the clauses of a message.
 const SEPARATORS: [&str; 3] = ["; ", ", or ", ". "];
 /// What joins a remedy to the command that carries it out. The remedy makes sense without the command.
@@ -18,6 +20,48 @@ const MEANS: [&str; 7] = [
 /// The commands that messages name. The word `lanradio` alone is also the program's name, as in "restart lanradio there".
 const COMMANDS: &str = "add alarm announce devices dismiss doctor help key library listen next play playlist qr radio rooms schedule \
                         search send setup site status stop tune volume";
+
+/// A response's warnings in both wordings. A field gets this form with `#[serde(flatten, with = "plain::warnings")]`.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Warnings {
+    /// Sentences about what will not work, or may come as a surprise.
+    warnings: Vec<String>,
+    /// If `warnings` name a command or a flag: the sentences without those, for a reader who has no terminal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    plain_warnings: Option<Vec<String>>,
+}
+
+/// The conversions for serde's `with`.
+pub(crate) mod warnings {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Warnings, all_without_commands};
+
+    pub(crate) fn serialize<S: Serializer>(warnings: &[String], to: S) -> Result<S::Ok, S::Error> {
+        let plain_warnings = Some(all_without_commands(warnings)).filter(|plain| plain != warnings);
+        let warnings = warnings.into();
+        Warnings {
+            warnings,
+            plain_warnings,
+        }
+        .serialize(to)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
+        Ok(Warnings::deserialize(from)?.warnings)
+    }
+}
+
+/// The messages without the clauses that need a terminal.
+fn all_without_commands(messages: &[String]) -> Vec<String> {
+    let plain = |message: &String| without_commands(message).unwrap_or_else(|| message.clone());
+    messages
+        .iter()
+        .map(plain)
+        .filter(|one| !one.is_empty())
+        .collect()
+}
 
 /// The message without the clauses that need a terminal; `None` if it has none. The result is empty if no other clause is left.
 pub(crate) fn without_commands(message: &str) -> Option<String> {
@@ -139,6 +183,21 @@ mod tests {
         ] {
             assert_eq!(without_commands(message).as_deref(), Some(plain));
         }
+    }
+
+    #[test]
+    fn warnings_get_a_second_wording_only_if_they_name_a_command() {
+        let json = |text: &str| {
+            warnings::serialize(&[text.into()], serde_json::value::Serializer).unwrap()
+        };
+        assert_eq!(
+            json("it is late"),
+            serde_json::json!({ "warnings": ["it is late"] })
+        );
+        assert_eq!(
+            json("it is late; see lanradio status")["plain_warnings"][0],
+            "it is late"
+        );
     }
 
     #[test]

@@ -10,6 +10,7 @@ import { call } from './node.js';
 import { sendAsking } from './questions.js';
 import { guarded, post, withId } from './requests.js';
 import { notify } from './store.js';
+import { warningsOf } from './text.js';
 
 /**
  * Sends the edit of a form. It throws, so that the form can show the error beside what was typed.
@@ -41,9 +42,10 @@ export async function press(request, message, revision) {
 /**
  * Confirms a change, with the node's warnings and an Undo button.
  * @param {string} message
- * @param {{ warnings?: string[], change?: string | null }} response
+ * @param {{ warnings?: string[], plain_warnings?: string[] | null, change?: string | null }} response
  */
-export function confirmChange(message, { warnings = [], change }) {
+export function confirmChange(message, response) {
+  const [warnings, { change }] = [warningsOf(response), response];
   const sentences = [message, ...warnings.map(warning => warning.charAt(0).toUpperCase() + warning.slice(1).replace(/\.$/, ''))];
   notify(warnings.length ? `${sentences.join('. ')}.` : message, change ? { label: 'Undo', run: () => undo(change) } : undefined);
   return true;

@@ -113,7 +113,10 @@ export async function fetchOnce(request, { node, timeoutMs = TIMEOUT_MS, isCache
   checkGateway(response);
   if (response.status === 401) update({ role: null, hasPassphrase: true, lock: state.hasPassphrase && password ? 'wrong' : 'needed' });
   const { code, error, plain, side_effects } = (await response.json().catch(() => null)) ?? {};
-  throw new Refusal(response.status, refusalText(code, plain ?? error ?? `the request failed (HTTP ${response.status})`), { code, side_effects });
+  throw new Refusal(response.status, refusalText(code, plain ?? error ?? `the request failed (HTTP ${response.status})`), {
+    code,
+    side_effects,
+  });
 }
 
 /**

@@ -64,3 +64,9 @@ export const titleOf = song => song.title || t('Untitled');
  * @param {string | null} other
  */
 export const isSameName = (one, other) => (one ?? '').toLowerCase() === (other ?? '').toLowerCase();
+
+/**
+ * A response's warnings, in the wording that names no command.
+ * @param {{ warnings?: string[], plain_warnings?: string[] | null }} response
+ */
+export const warningsOf = ({ warnings = [], plain_warnings }) => plain_warnings ?? warnings;

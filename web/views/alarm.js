@@ -4,13 +4,14 @@ import { command } from '../model/commands.js';
 import { t } from '../model/language.js';
 import { post } from '../model/requests.js';
 import { isStaff, notify, state } from '../model/store.js';
+import { warningsOf } from '../model/text.js';
 import { html } from '../vendor.js';
 import { button } from './parts.js';
 import { item, openSheet } from './sheet.js';
 
 async function clear() {
   const response = await command(post('alarm/clear'), { lane: 'alarm' });
-  if (response) notify(['Ended the emergency alarm', ...(response.warnings ?? [])].join('. '));
+  if (response) notify(['Ended the emergency alarm', ...warningsOf(response)].join('. '));
 }
 
 export const askToClear = () =>

@@ -48,7 +48,7 @@ function Lock() {
     <h1>${t('Enter the password')}</h1>
     <p>${t('Only staff have the password.')}</p>
     <p lang="en">
-      On one of the building's computers, run <code>lanradio qr</code> for a QR code to scan, or <code>lanradio key page</code> for the password.
+      Whoever set up the building’s computers can show you the password there, or a QR code that signs you in.
     </p>
     <input id="password" ref=${field} type="password" autocomplete="current-password" placeholder=${t('Password')}
       aria-label=${t('Password')} required />

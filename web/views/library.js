@@ -64,8 +64,7 @@ const noSongs = () => [
     'library',
     t('The library is empty'),
     isStaff()
-      ? html`Add files from this device. Or name your music folder: with <code>lanradio setup</code> on a computer that you set up that way, and
-        with <code>lanradio listen --library FOLDER</code> on any other computer.`
+      ? 'Add files from this device, or name your music folder when you set up lanradio on the computer that has it.'
       : t('Nobody has added any music yet.'),
   ),
   html`<div class="tools centred">

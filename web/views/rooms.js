@@ -148,11 +148,7 @@ export function Rooms() {
   return html`<header class="title"><h1>Rooms</h1>${allStationsButton(stations)}</header>
     ${
       !site.rooms.length &&
-      empty(
-        'room',
-        'No room is listening yet',
-        html`On a computer with a loudspeaker, run <code>lanradio listen</code>, or <code>lanradio setup</code> for a room that starts by itself.`,
-      )
+      empty('room', 'No room is listening yet', 'Set up lanradio on a computer with a loudspeaker. It then appears here as a room.')
     }
     <div class="cards">
       ${stations.map(station => stationCard(site, station))}

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::reporting::monitor::problem::list;
 use lanradio_catalog::{Catalog, FormerSongs, Song, SongId};
 use lanradio_core::site::{Saved, logins};
-use lanradio_sys::system::advice::{SETTINGS_FILE, SHOW_PASSPHRASE, STATE_FOLDERS};
+use lanradio_sys::system::advice::{SETTINGS_FILE, STATE_FOLDERS};
 use lanradio_timetable::sounds::Recording;
 use lanradio_wire::site::{Key, Value};
 
@@ -42,7 +42,7 @@ impl Contents {
             ..Contents::default()
         };
         backup.leave_out("files", format!("A backup has no music files, uploads, queues, passphrase or settings files. Keep your own \
-                 copy of the music folders and of {SETTINGS_FILE}, and write down the passphrase, which {SHOW_PASSPHRASE} prints."));
+                 copy of the music folders and of {SETTINGS_FILE}, and write down the passphrase."));
         backup.add_songs(catalog);
         match sounds {
             Some(sounds) => backup.add_sounds(sounds),
@@ -182,7 +182,7 @@ pub(super) fn refuse_logins<'a>(
 ) -> Option<String> {
     let names = remove_logins(radios)?;
     Some(format!(
-        "The logins of these radios were not restored: {names}. Give the site a passphrase with lanradio key, and restore the backup again."
+        "The logins of these radios were not restored: {names}. Give the site a passphrase, and restore the backup again."
     ))
 }
 

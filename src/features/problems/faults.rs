@@ -101,7 +101,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
         Cause::OwnBuffer => of_room(
             Code::OutOfStep,
-            format!("{name} plays after the other rooms, because it has a --buffer of its own"),
+            format!("{name} plays after the other rooms, because it has a buffer of its own"),
             &format!("remove that setting; if the room needs it, use --buffer {subject} where the music is sent instead"),
         ),
         Cause::ClockUncertain => of_room(

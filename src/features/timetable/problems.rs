@@ -100,7 +100,7 @@ pub(crate) fn of_alarm(view: &View) -> Vec<String> {
         (&|speaker| speaker.lacks_device, "no loudspeaker"),
         (
             &|speaker| is_limited_to_zero(speaker, view),
-            "--max-volume 0",
+            "its volume limit is 0",
         ),
     ];
     let silent = reasons.into_iter().filter_map(|(applies, reason)| {
@@ -114,7 +114,7 @@ pub(crate) fn of_alarm(view: &View) -> Vec<String> {
         ))
     });
     let nowhere = view.rooms.is_empty().then(|| {
-        "the alarm cannot sound, because there are no rooms; run lanradio listen in a room".into()
+        "the alarm cannot sound, because there are no rooms; switch a room's computer on".into()
     });
     silent.chain(nowhere).collect()
 }
@@ -222,7 +222,7 @@ fn of_silenced_rooms(situation: &Situation) -> impl Iterator<Item = Condition> {
         let name = &speaker.name;
         let (text, remedy) = if is_limited_to_zero(speaker, view) {
             (
-                format!("{name} cannot sound a bell or the alarm, because it has --max-volume 0"),
+                format!("{name} cannot sound a bell or the alarm, because its volume limit is 0"),
                 "raise that limit on its computer",
             )
         } else if has_bells(speaker) {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::problems;
 use super::situation::Situation;
+use crate::api::plain::without_commands;
 pub use crate::features::site::report::timetable::{Alarm, Summary, Trust};
 use crate::reporting::monitor::problem::{Condition, Problem};
 use lanradio_timetable::{self as timetable, Action, BUILT_IN_SOUNDS, Occurrence, Timetable};
@@ -196,6 +197,8 @@ pub(crate) struct Done {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) replaced: bool,
     /// Sentences about what will not work, such as the rooms in which the alarm cannot sound.
+    #[serde(flatten, with = "crate::api::plain::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
     pub(crate) warnings: Vec<String>,
     /// The ids of the added or changed rules, including those that the timetable had already.
     pub(crate) rules: Vec<String>,
@@ -240,6 +243,7 @@ impl Report {
                 .held_alarm
                 .iter()
                 .map(|alarm| problems::of_held_alarm(alarm).warning())
+                .map(|warning| without_commands(&warning).unwrap_or(warning))
                 .chain(problems::of_alarm(&situation.view))
                 .collect(),
             rules: table.rules.iter().map(Rule::new).collect(),
@@ -410,6 +414,8 @@ pub struct Log {
     /// The bells, the newest first.
     pub(crate) bells: Vec<Bell>,
     /// Sentences that name the rooms whose logs are missing.
+    #[serde(flatten, with = "crate::api::plain::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
     pub(crate) warnings: Vec<String>,
 }
 

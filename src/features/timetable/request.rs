@@ -127,6 +127,8 @@ pub struct TimeSet {
     /// Always true.
     pub(crate) done: bool,
     /// Sentences about the site's clocks.
+    #[serde(flatten, with = "crate::api::plain::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
     pub(crate) warnings: Vec<String>,
     /// Whether lanradio runs on the client's computer, and does not trust that computer's clock.
     pub(crate) client_clock_untrusted: bool,

@@ -51,7 +51,7 @@ pub(crate) fn of_idle_rules(rules: &[&Rule]) -> String {
 pub(crate) fn of_enabled(ids: &[RuleId]) -> Option<String> {
     let ids = Vec::from_iter(ids.iter().map(ToString::to_string));
     list(ids.iter().map(String::as_str)).map(|ids| {
-        format!("these rules were disabled, and are enabled again: {ids}; lanradio schedule disable ID suspends one")
+        format!("some rules were disabled, and are enabled again; to suspend them, run lanradio schedule disable with their ids: {ids}")
     })
 }
 

@@ -92,7 +92,7 @@ pub enum Code {
     FolderUnavailable,
     /// Songs in a station's queue cannot be played.
     SongsUnavailable,
-    /// Nodes cannot connect to a computer to copy its music, as behind a firewall.
+    /// Nodes hear a computer, but have been unable to connect to it for 30 s, as behind a firewall.
     NoConnection,
     /// Nodes connect to a computer, but their copies of its music do not grow.
     CopyStalled,

@@ -11,6 +11,7 @@ import { download, upload } from '../files.js';
 import { call, fetchOnce, Refusal } from '../node.js';
 import { get, post, postFile, withId } from '../requests.js';
 import { notify, state } from '../store.js';
+import { warningsOf } from '../text.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
 import { wordsFor } from './words.js';
@@ -48,9 +49,9 @@ export function dayTypesOf({ day_types, special_days, rules, words }) {
 }
 
 /** @param {{ warnings: string[], change?: string | null }} response */
-const withNewWarnings = ({ warnings, change }) => ({
-  change,
-  warnings: warnings.filter(warning => !shownWarnings.has(warning) && shownWarnings.add(warning)),
+const withNewWarnings = response => ({
+  change: response.change,
+  warnings: warningsOf(response).filter(warning => !shownWarnings.has(warning) && shownWarnings.add(warning)),
 });
 
 /**

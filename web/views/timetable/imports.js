@@ -4,7 +4,7 @@
 /** @import { CalendarImport, CalendarTitle, Rule, Schedule, SheetImport } from '../../model/timetable/types.js' */
 
 import { state } from '../../model/store.js';
-import { count, dotted, isSameName } from '../../model/text.js';
+import { count, dotted, isSameName, warningsOf } from '../../model/text.js';
 import { dateSpan } from '../../model/timetable/dates.js';
 import { IGNORE, importCalendar, importRules, previewCalendar, previewRules } from '../../model/timetable/imports.js';
 import { dayTypesOf } from '../../model/timetable/schedule.js';
@@ -73,9 +73,9 @@ const note = (id, heading, lines) =>
   </div>`;
 
 /** @param {{ warnings: string[], side_effects: string[] }} preview */
-const warningsOf = ({ warnings, side_effects }) => [
-  note('side-effects', 'This also changes', side_effects),
-  note('import-warnings', 'Please check', warnings.map(capital)),
+const notesOf = preview => [
+  note('side-effects', 'This also changes', preview.side_effects),
+  note('import-warnings', 'Please check', warningsOf(preview).map(capital)),
 ];
 
 /**
@@ -96,7 +96,7 @@ const sheetPreview = preview => html`
     preview.removed > 0 && `${preview.removed} to remove`,
     preview.others > 0 && `${count(preview.others, 'other')} kept`,
   )}</p>
-  ${warningsOf(preview)}
+  ${notesOf(preview)}
   ${ruleList('removed-rules', 'remove', preview.removed_rules)}
   ${ruleList('added-rules', 'add', preview.added_rules)}`;
 
@@ -238,7 +238,7 @@ function CalendarForm({ schedule }) {
       html`<small>Choose Ignore for events on ordinary days. The site remembers your choices.</small>
         <${LongList} id="titles" items=${preview.titles} row=${row} />
         ${changedDays(schedule, preview)}
-        ${warningsOf(preview)}
+        ${notesOf(preview)}
         ${input('Name of the calendar (optional)', name, name => set({ name }), { name: 'calendar', placeholder: preview.calendar })}
         <small id="earlier-import">${
           preview.known

@@ -5,7 +5,7 @@
 
 import { get } from '../../model/requests.js';
 import { linkTo } from '../../model/route.js';
-import { count, dotted } from '../../model/text.js';
+import { count, dotted, warningsOf } from '../../model/text.js';
 import { dateOf, dayName, timeOf } from '../../model/timetable/dates.js';
 import { capital } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
@@ -60,7 +60,8 @@ export function Log({ schedule }) {
   const [onlyMissed, setOnlyMissed] = useState(false);
   const { value, error } = useJson(get('schedule/log', { limit }), schedule);
   if (!value) return error ? html`<p class="hint" role="alert">${error}</p>` : html`<p class="hint pending">Asking the rooms…</p>`;
-  const { bells, warnings } = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
+  const log = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
+  const [{ bells }, warnings] = [log, warningsOf(log)];
   const [missed, { words }] = [bells.filter(isMissed), schedule];
   const shown = onlyMissed && missed.length ? missed : bells;
   return html`<div id="log">

@@ -382,8 +382,8 @@ impl<'a> Editor<'a> {
             .find(|rule| rule.sound().is_some_and(has_name))
         {
             return in_use(&format!(
-                "rule {} rings it; remove that rule first",
-                rule.id
+                "the rule for {} rings it; remove that rule first",
+                rule.when
             ));
         }
         match &self.table.alarm {

@@ -13,7 +13,7 @@ use crate::api::page_url;
 use crate::reporting::monitor::problem::Problem;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
 use lanradio_core::site::{self, Change, Document, Kind, Site, SpeakerView, View};
-use lanradio_core::station::directory::{Directory, Listed};
+use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
@@ -410,24 +410,21 @@ impl Station {
         own_page: SocketAddr,
     ) -> Station {
         let listed = directory.get_by_name(&station.name);
-        let listing = listed.map(Listed::listing);
         let name = Some(station.name.as_str()).filter(|name| !name.is_empty());
         // The view names whichever other node it has heard last, which would change the report with every beacon.
         let page = station.node.and_then(|node| {
             let leader = node.addr.and(leader_api(&station.name, site, directory));
             leader.map_or_else(|| page_of(node, own_page), page_url::page)
         });
+        let now_playing = listed.and_then(|listed| NowPlaying::of(name, listed));
+        let NowPlaying { title, artist, .. } = now_playing.clone().unwrap_or_default();
         Station {
             name: named(&station.name),
-            on_air: listing.is_some() || station.playback != Playback::Waiting,
+            on_air: listed.is_some() || station.playback != Playback::Waiting,
             paused: station.playback == Playback::Paused,
-            title: listing
-                .map(|listing| sanitize(&listing.title))
-                .unwrap_or_default(),
-            artist: listing
-                .map(|listing| sanitize(&listing.artist))
-                .unwrap_or_default(),
-            now_playing: listed.and_then(|listed| NowPlaying::of(name, listed)),
+            title,
+            artist,
+            now_playing,
             page,
             is_here: false,
             hours: None,

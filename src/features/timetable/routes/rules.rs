@@ -192,6 +192,8 @@ pub(crate) struct BellTried {
     /// Always false.
     stored: bool,
     /// Sentences about the addressed rooms in which it does not ring.
+    #[serde(flatten, with = "crate::api::plain::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
     warnings: Vec<String>,
 }
 

@@ -21,7 +21,7 @@ fn adding_a_disabled_rule_again_enables_it_with_a_warning() {
     studio
         .run(add)
         .exits(0)
-        .says(&[&format!("are enabled again: {id}")]);
+        .says(&["are enabled again", &format!("with their ids: {id}")]);
     assert!(!text(&studio, "schedule").contains("(disabled)"));
 }
 
@@ -464,7 +464,7 @@ fn alarm_names_the_rooms_in_which_it_cannot_sound() {
     for line in ["alarm", "alarm siren"] {
         let rooms = [
             "cannot sound in gym (offline)",
-            "cannot sound in hall (--max-volume 0)",
+            "cannot sound in hall (its volume limit is 0)",
         ];
         studio.run(line).exits(0).says(&rooms);
     }
