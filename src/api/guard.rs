@@ -19,6 +19,7 @@ impl From<GuardFields> for Guard {
         Guard {
             revision: fields.revision,
             asks_first: fields.ask_first == Some(true),
+            command: None,
         }
     }
 }

@@ -132,10 +132,10 @@ fn long_playlist_comes_in_pages_and_keeps_songs_that_have_left_the_library() {
     );
     assert_eq!((status, &done["added"]), (200, &json!(5_000)));
     let last = json!({ "name": "long", "offset": 4_999, "total": 5_000, "songs": [{ "id": gone, "available": false }] });
-    assert_eq!(
-        api(&room, "playlists?name=LONG&offset=4999", None),
-        (200, last)
-    );
+    let (status, mut page) = api(&room, "playlists?name=LONG&offset=4999", None);
+    let entries = page.as_object_mut().unwrap().remove("entries").unwrap();
+    assert_eq!(entries.as_array().unwrap().len(), 1);
+    assert_eq!((status, page), (200, last));
     assert_eq!(titles(&studio, "long").len(), 5_000);
     for (command, body, status) in [
         ("playlists/add", json!({ "name": "long", "find": "a" }), 409),

@@ -285,6 +285,8 @@ fn backup_restores_a_site_that_was_reset() {
     after["rooms"][0]["speakers"][0]["page"] = speaker["page"].clone();
     // Each process has an id of its own.
     after["rooms"][0]["speakers"][0]["node"] = speaker["node"].clone();
+    // The revision stands for the history of changes, which a backup does not have.
+    after["revision"] = before["revision"].clone();
     // The address that the site had until the import is still answered.
     assert_eq!(after["former_ids"].take().as_array().unwrap().len(), 1);
     after["former_ids"] = before["former_ids"].clone();

@@ -33,9 +33,10 @@ export const submit = async (request, message, revision) => confirmChange(messag
  * @param {ApiRequest<EditRoute>} request
  * @param {string} message
  * @param {number} [revision]
+ * @param {Parameters<typeof command>[1]} options
  */
-export async function press(request, message, revision) {
-  const response = await command(guarded(request, revision), { lane: 'edits' });
+export async function press(request, message, revision, options = { lane: 'edits' }) {
+  const response = await command(guarded(request, revision), options);
   return response !== null && confirmChange(message, response);
 }
 

@@ -16,7 +16,7 @@ const failoverText = () => t('The computer that served this page went offline. S
  */
 export function mayMove() {
   const hasMessage = state.toast && state.toast.text !== failoverText();
-  const isTransferring = state.listening || state.uploads.some(({ stage }) => stage !== 'done');
+  const isTransferring = state.listening || state.uploads.some(({ stage }) => ['waiting', 'sending', 'added'].includes(stage));
   return !state.pending.length && !state.sheet && !hasMessage && (!isTransferring || Boolean(state.outage));
 }
 
@@ -25,7 +25,7 @@ export function mayMove() {
  * @param {string} origin
  */
 export function handOver(origin) {
-  const unsent = state.uploads.filter(({ stage }) => stage === 'waiting' || stage === 'sending').length;
+  const unsent = state.uploads.filter(({ stage }) => ['waiting', 'sending', 'failed'].includes(stage)).length;
   location.replace(`${origin}/#instead,${unsent},${state.listening ? `here=${state.earlierMs},` : ''}${passedOn()}`);
 }
 

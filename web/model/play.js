@@ -12,7 +12,7 @@ import { hoursFor } from './hours.js';
 import { call } from './node.js';
 import { undo } from './queue.js';
 import { get, post, withRange } from './requests.js';
-import { lastingNote, sendBack, tune } from './rooms.js';
+import { areStillOn, lastingNote, sendBack, tune } from './rooms.js';
 import { readCurrent, reportStart } from './starting.js';
 import { findStation, isOn, roomsLabel, roomsOn, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
@@ -67,6 +67,7 @@ export async function play(choice, name, { shuffle = false, startAt, startCopy, 
   if (!hasMoved) return;
 
   const run = async () => {
+    if (moved.length && !(await areStillOn(moved, target ?? ''))) return;
     // If the queue has been changed since, the rooms stay with that music.
     if (isUndoable && !(await undo(station, added.change))) return;
     await Promise.all(moved.map(sendBack));

@@ -52,6 +52,19 @@ export async function tune(room, station, isLasting, isNew = false) {
 /** @param {Room} room As it was before a move. */
 export const sendBack = room => tune(room, room.off ? null : (room.station ?? ''), !room.temporary);
 
+/**
+ * Whether these rooms are still where a move has put them, so that it can be undone. Otherwise it tells the user.
+ * @param {Room[]} moved
+ * @param {string | null} station
+ */
+export async function areStillOn(moved, station) {
+  const site = await call(get('site')).catch(error => notify(error.message));
+  if (!site) return false;
+  const left = site.rooms.filter(room => moved.some(({ id }) => id === room.id) && !(station === null ? room.off : isOn(room, station)));
+  if (left.length) notify(`Cannot undo this, because somebody has moved ${roomsLabel(left)} since.`);
+  return !left.length;
+}
+
 /** Whether the page offers temporary moves. Without a timetable, every move lasts. */
 export const mayGoBack = () => Boolean(state.site.timetable?.rules);
 
@@ -77,7 +90,8 @@ export async function moveRoom(room, station, isLasting) {
   const others = station === null ? [] : roomsOn(station).filter(other => other.id !== room.id);
   const outcome = station === null ? 'is off' : others.length ? `plays with ${roomsLabel(others)}` : `plays ${stationName(station)}`;
   if (!(await tune(room, station, isLasting))) return;
-  notify(withNote(`${room.name} ${outcome}`, isLasting ? '' : await lastingNote([room])), { label: 'Undo', run: () => sendBack(room) });
+  const run = async () => (await areStillOn([room], station)) && sendBack(room);
+  notify(withNote(`${room.name} ${outcome}`, isLasting ? '' : await lastingNote([room])), { label: 'Undo', run });
 }
 
 /** @param {Room} room */

@@ -47,7 +47,7 @@ function roomRow(room) {
   const hasSlider = isStaff() && !room.off && room.volume_percent !== null;
   const level = !isStaff() && room.volume_percent !== null && (room.muted ? 'muted' : `${room.volume_percent} %`);
   const goesBack = room.returns_at ? `goes back by ${siteTime(room.returns_at)}` : 'goes back later';
-  const fixed = 'This room has --station, or also sends';
+  const fixed = 'Its own computer decides what this room plays';
   const change = () => openSheet(room.name, 'What should this room play?', () => html`<${Tuner} room=${room} />`);
   return html`<li key=${room.id} class="room">
     <div class="line">

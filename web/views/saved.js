@@ -124,13 +124,15 @@ export function PlaylistView({ name }) {
 /** @param {{ radio?: Radio, revision?: number }} props Both are left out for a new radio. */
 function RadioForm({ radio, revision }) {
   const [shown, setShown] = useState(radio);
+  const [isGone, setGone] = useState(false);
   const [{ name, address }, set] = useFields({ name: shown?.name ?? '', address: shown?.address ?? '' });
   const save = (/** @type {number} */ revision) =>
-    saveRadio({ name: name.trim(), address: address.trim(), instead_of: shown?.name }, revision);
+    saveRadio({ name: name.trim(), address: address.trim(), instead_of: isGone ? undefined : shown?.name }, revision);
   const reload = async () => {
     const present = (await readRadios()).radios.find(other => isSameName(other.name, shown?.name ?? null));
     if (present) setShown(present);
-    return present && dotted(present.name, present.address);
+    setGone(!present);
+    return present ? dotted(present.name, present.address) : null;
   };
   return html`<${Form} verb="Save" submit=${save} revision=${revision} reload=${reload}>
     ${input('Name', name, name => set({ name }), { name: 'name', ...NOT_BLANK, autofocus: true })}

@@ -54,8 +54,9 @@ export function item(name, label, run) {
  * A form in a sheet, which closes once `submit` resolves to true. If `submit` throws, the form stays and shows the error.
  *
  * A form that edits an item has the `revision` at which the item was read. If somebody else has changed the item since, `reload` reads
- * it again for the fields that were not touched, and describes it. The user can then save over it.
- * @param {{ verb: string, submit: (revision: number) => unknown, revision?: number, reload?: (site: Site) => Promise<string> | string,
+ * it again for the fields that were not touched, and describes it. The user can then save over it. If the item is gone,
+ * `reload` resolves to null, and the form adds it anew.
+ * @param {{ verb: string, submit: (revision: number) => unknown, revision?: number, reload?: (site: Site) => Promise<string | null> | string,
  *   class?: string, children: View }} props
  */
 export function Form({ verb, submit, revision, reload, class: more, children }) {
@@ -65,11 +66,14 @@ export function Form({ verb, submit, revision, reload, class: more, children }) 
   // The sheet opens after this effect, and would take the focus back.
   useLayoutEffect(() => queueMicrotask(() => focusFirstField(form.current)), []);
   const describe = async (/** @type {Error} */ error) => {
-    if (!(error instanceof Refusal && error.code === 'stale_revision') || revision === undefined) return error.message;
+    if (!(error instanceof Refusal) || revision === undefined) return error.message;
+    const isStale = error.code === 'stale_revision';
+    if (!isStale && error.status !== 404) return error.message;
     const site = await call(get('site'));
     const present = await reload?.(site);
-    seen.current = site.revision;
-    return present ? `Somebody else has just changed this to:\n${present}\nSave again to replace that.` : error.message;
+    if (isStale || present === null) seen.current = site.revision;
+    if (present === null) return 'Somebody else has just renamed or removed this. Save again to add it anew.';
+    return isStale && present ? `Somebody else has just changed this to:\n${present}\nSave again to replace that.` : error.message;
   };
   const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();

@@ -37,14 +37,16 @@ pub(crate) fn refuse_addresses(call: &mut AnyCall) -> Result<(), RequestError> {
 /// computer's and the client's. With a passphrase, the password always works.
 pub(crate) fn refuse_lockout(call: &mut AnyCall, needed: [IpAddr; 2]) -> Result<(), RequestError> {
     if let Some(SiteCall::EditSite(call)) = call.as_mut_of()
-        && let Edit::GuestNetworks(networks) = &call.request.edit
-        && let Some(own) = networks
-            .iter()
+        && let Some(own) = call
+            .request
+            .edit
+            .guest_networks()
+            .into_iter()
             .find(|network| needed.iter().any(|address| network.contains(*address)))
     {
         let why = format!(
-            "{own} is the staff's own network, and without a passphrase no phone on it could change anything again; \
-            enter only the guests' network, or set a passphrase first"
+            "{own} cannot be a guest network, because the staff use it, and without a passphrase no phone on it could change anything \
+            again; leave it out, or set a passphrase first"
         );
         return Err(RequestError::new(ErrorCode::Conflict, why));
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use super::request::EditSite;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
-use lanradio_core::site::{Confirmation, Site};
+use lanradio_core::site::{Confirmation, Guard, Site};
 use lanradio_wire::time::Instant;
 
 /// The ticket of an edit that no client waits for.
@@ -59,7 +59,11 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
     ) {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        if let Err(refusal) = site.handle_guarded_edit(ticket, request.edit, request.guard, now) {
+        let guard = Guard {
+            command: Some(request.number),
+            ..request.guard
+        };
+        if let Err(refusal) = site.handle_guarded_edit(ticket, request.edit, guard, now) {
             return reply.refuse(refusal.into());
         }
         if self.recent.len() >= MAX_REMEMBERED {

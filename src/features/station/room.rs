@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use serde_json::json;
 
 use super::member::Member;
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::features::site::request::VolumeTarget;
 use crate::features::site::settings::{SettingFields, summary};
@@ -110,6 +111,10 @@ pub(crate) fn volume_edit(
         }
     };
     let speaker = speaker.ok_or(RequestError::NotARoom)?;
+    if site.view().find_rooms(&speaker.to_string()).is_err() {
+        let why = "that room is not part of this computer's site; use its own computer, or see lanradio site join";
+        return Err(RequestError::new(ErrorCode::NoSuchRoom, why));
+    }
     Ok(Edit::Volume(speaker.to_string(), change))
 }
 

@@ -199,7 +199,10 @@ fn html(has_passphrase: bool) -> String {
 
 /// Whether the page imports this module only when it needs the Timetable tab, the Settings tab or a language.
 fn is_loaded_later(name: &str) -> bool {
-    name.contains("/timetable/") || name.contains("/settings/") || name.starts_with("languages/")
+    name.contains("/timetable/")
+        || name.contains("/settings/")
+        || name.starts_with("languages/")
+        || name == "model/files.js"
 }
 
 /// `GET /page/{digest}/{name}`.
@@ -249,7 +252,7 @@ fn served(name: &str, source: &str) -> String {
     }
 }
 
-/// Empties the lines that hold only a comment, and drops the indentation. Together they are a quarter of the page. Line numbers stay.
+/// Empties the lines that hold only a comment, and drops the indentation and the types. They are over a quarter of the page. Line numbers stay.
 fn without_comments(source: &str) -> String {
     let is_comment = |line: &str| {
         line == "*"
@@ -257,9 +260,19 @@ fn without_comments(source: &str) -> String {
             || line.starts_with("/*") && line.find("*/").is_none_or(|end| end + 2 == line.len())
     };
     let lines = source.lines().map(str::trim_start);
+    let lines = lines.map(|line| if is_comment(line) { "" } else { line });
     lines
-        .flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"])
+        .flat_map(|line| without_types(line).chain(["\n"]))
         .collect()
+}
+
+/// The parts of a line around its inline JSDoc types.
+fn without_types(line: &str) -> impl Iterator<Item = &str> {
+    let mut parts = line.split("/** @type ");
+    let first = parts.next();
+    first
+        .into_iter()
+        .chain(parts.map(|part| part.split_once("*/ ").map_or(part, |(_, code)| code)))
 }
 
 /// `GET /opus-decoder.js`: libopus as WebAssembly, which the page loads when the user starts to listen. Its licence is beside the file.
@@ -354,6 +367,18 @@ mod tests {
         assert!(!html(false).contains("/timetable/"));
         assert!(!html(false).contains("/settings/"));
         assert!(!html(false).contains("{{"), "a placeholder is left");
+    }
+
+    #[test]
+    fn inline_types_are_not_sent() {
+        let source = "  const f = (/** @type {A} */ a) => /** @type {B[]} */ ([a]);";
+        assert_eq!(without_comments(source), "const f = (a) => ([a]);\n");
+        let own = FILES
+            .iter()
+            .filter(|(name, _)| name.starts_with("model/") || name.starts_with("views/"));
+        for (name, source) in own {
+            assert!(!served(name, source).contains("} */"), "{name}");
+        }
     }
 
     #[test]

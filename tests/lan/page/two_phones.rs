@@ -219,6 +219,14 @@ fn rule_day_zone_or_radio_that_another_phone_has_changed_is_shown_before_it_is_r
         phone.shows(".row small", &["http://one.invalid/"]);
     }
 
+    // A radio that has lost its name meanwhile can be saved as a new one.
+    show(&cafe.phones[1], "library/radios", &["Jazz", "Edit"]);
+    cafe.studio.run("radio remove Jazz").exits(0);
+    cafe.phones[1].tap("Save");
+    cafe.phones[1].wait("$('dialog [role=alert]').textContent.includes('renamed or removed')");
+    cafe.phones[1].save();
+    cafe.stores(("radios", "/radios/0/address"), "http://one.invalid/");
+
     // A menu that was opened before a change removes nothing.
     let [first, second] = &cafe.phones;
     cafe.both("timetable/rules", &["Mail"]);
@@ -282,7 +290,7 @@ fn edit_with_side_effects_asks_first_and_the_form_keeps_what_was_typed() {
 
     add(
         &cafe.studio,
-        "mon-fri 03:33",
+        "mon-fri 13:33",
         "--announce bell --label Assembly",
     );
     let import = ["More for the timetable", "Import rules from a spreadsheet"];
@@ -293,12 +301,31 @@ fn edit_with_side_effects_asks_first_and_the_form_keeps_what_was_typed() {
         &cafe.studio,
         phone,
         "bells.csv",
-        "start,label\n03:33,Assembly\n",
+        "start,label\n13:33,Assembly\n",
     );
     let sentence = phone.text("#side-effects span");
     assert!(sentence.contains("enabled again: “Assembly”"), "{sentence}");
     answer(phone, &sentence, "Yes, go ahead");
     cafe.stores(("schedule", "/rules/0/enabled"), "true");
+}
+
+#[test]
+fn switch_and_move_are_undone_unless_another_phone_has_changed_them() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phones[0];
+    show(phone, "settings", &["Send to each room separately"]);
+    cafe.stores(("site", "/unicast"), "true");
+    undo(phone);
+    cafe.stores(("site", "/unicast"), "false");
+
+    show(phone, "rooms", &[]);
+    phone.click_on("$$('.room').find(room => room.textContent.includes('Terrace')).querySelector('[aria-haspopup]')");
+    phone.tap("Turn off");
+    phone.wait("$('.toast').textContent.startsWith('Terrace is off')");
+    cafe.studio.run("tune Terrace jazz").exits(0);
+    phone.tap("Undo");
+    phone.wait("$('.toast').textContent.startsWith('Cannot undo')");
+    cafe.stores(("site", "/rooms/1/station"), "jazz");
 }
 
 #[test]

@@ -8,7 +8,7 @@
 import { command } from '../commands.js';
 import { confirmChange, press, submit } from '../edits.js';
 import { download, upload } from '../files.js';
-import { get, guarded, post, postFile } from '../requests.js';
+import { get, post, postFile } from '../requests.js';
 import { offlineSpeakers } from '../rooms.js';
 import { notify, state } from '../store.js';
 import { titleOf } from '../text.js';
@@ -30,11 +30,14 @@ export const setWishLimit = (limit, revision) => submit(post('site/wish-limit', 
 export const setGuestNetworks = (networks, revision) => submit(post('site/networks', { networks }), 'Saved the guest networks', revision);
 
 /**
- * Sends the edit of a switch or a list, which shows at once. While another is pending, the user has seen more than the site's revision.
+ * Sends the edit of a switch or a list, which shows at once. While its last one is pending, the user has seen more than the site's revision.
  * @param {ApiRequest<EditRoute>} request
  * @param {{ lane?: string, apply: (site: Site) => boolean }} options
  */
-const choose = (request, options) => command(guarded(request, state.pending.length ? undefined : state.site.revision), options);
+function choose(request, options) {
+  const isRepeated = state.pending.some(({ route }) => route === request.route);
+  return press(request, 'Saved the setting', isRepeated ? undefined : state.site.revision, options);
+}
 
 /**
  * @param {boolean} on

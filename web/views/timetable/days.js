@@ -34,6 +34,7 @@ function effectOf(schedule, type) {
 /** @param {{ schedule: Schedule, days: string, special?: SpecialDay }} props */
 function DayForm({ schedule, days, special: opened }) {
   const [special, setSpecial] = useState(opened);
+  const [isGone, setGone] = useState(false);
   const [draft, set] = useFields({
     isWeekly: !parseDates(days),
     from: '',
@@ -48,12 +49,16 @@ function DayForm({ schedule, days, special: opened }) {
   const submit = (/** @type {number} */ revision) => {
     if (isWeekly && !weekdays.length) throw new Error('Choose at least one weekday.');
     const edited = { type: type === NEW_TYPE ? newType.trim() : type, label: label.trim() };
-    return saveDays({ days: isWeekly ? weekdays : [formatDates(draft)], ...edited, instead_of: special?.days }, revision);
+    return saveDays(
+      { days: isWeekly ? weekdays : [formatDates(draft)], ...edited, instead_of: isGone ? undefined : special?.days },
+      revision,
+    );
   };
   const reload = async () => {
     const present = (await readSchedule({ days: 1 })).special_days.find(other => other.days === days);
     if (present) setSpecial(present);
-    return present && dotted(present.label, typeName(present.type));
+    setGone(!present);
+    return present ? dotted(present.label, typeName(present.type)) : null;
   };
   return html`<${Form} class="long" verb="Save" submit=${submit} revision=${opened && schedule.revision} reload=${reload}>
     ${chipGroup(

@@ -255,13 +255,15 @@ export function openNewRule(schedule, original) {
 /** @param {{ schedule: Schedule, rule: Rule, inWords: (rule: Rule) => string }} props */
 function ExistingRule({ schedule, rule, inWords }) {
   const [shown, setShown] = useState(rule);
+  const [isGone, setGone] = useState(false);
   const reload = async () => {
     const present = (await readSchedule({ days: 1 })).byId.get(rule.id);
     if (present) setShown(present);
-    return present && inWords(present);
+    setGone(!present);
+    return present ? inWords(present) : null;
   };
   /** @type {(fields: RuleFields, revision: number) => unknown} */
-  const save = (fields, revision) => changeRule(rule.id, fields, revision);
+  const save = (fields, revision) => (isGone ? addRule(fields) : changeRule(rule.id, fields, revision));
   return html`<${RuleForm} initial=${shown} revision=${schedule.revision} ...${{ schedule, save, reload }} />`;
 }
 

@@ -24,7 +24,7 @@ function ZoneForm({ schedule }) {
   const reload = async () => {
     const present = (await readSchedule({ days: 1 })).zone;
     setShown(present);
-    return present;
+    return present ?? 'None';
   };
   const zones = [...new Set([deviceZone(), ...Intl.supportedValuesOf('timeZone'), 'UTC'])];
   return html`<${Form} verb="Save" submit=${submit} revision=${schedule.revision} reload=${reload}>

@@ -28,6 +28,17 @@ impl Site {
         now: Instant,
     ) -> Result<(), Refusal> {
         self.now = self.now.max(now);
+        let made = guard
+            .command
+            .and_then(|command| Change::of_command(&self.document, command));
+        if made.is_some() {
+            let confirmation = Confirmation {
+                change: made,
+                ..Confirmation::default()
+            };
+            self.outputs.push_back(Output::Done(ticket, confirmation));
+            return Ok(());
+        }
         if self.pending.is_full() {
             return Err(Refusal::Busy);
         }
@@ -45,7 +56,7 @@ impl Site {
             .what
             .and_then(|what| Change::of(what, effect.undoes, &fields, &self.document));
         let (confirmation, history) = change
-            .and_then(|change| self.remember(&change))
+            .and_then(|change| self.remember(&change, guard.command))
             .unwrap_or_default();
         let outdated = effect.outdated.into_iter();
         let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
@@ -143,8 +154,13 @@ impl Site {
     }
 
     /// What to confirm of a change, and the fields that add it to the history; `None` if the document is full.
-    fn remember(&mut self, change: &Change) -> Option<(Confirmation, Vec<(Key, Field)>)> {
-        let (id, changes) = change.recording(&self.document, self.random.bits() as u32);
+    fn remember(
+        &mut self,
+        change: &Change,
+        command: Option<u64>,
+    ) -> Option<(Confirmation, Vec<(Key, Field)>)> {
+        let command = command.unwrap_or(self.random.bits());
+        let (id, changes) = change.recording(&self.document, command);
         let confirmation = Confirmation {
             change: Some(id),
             has_replaced: change.has_replaced(),

@@ -16,6 +16,8 @@ pub struct Guard {
     pub revision: Option<u64>,
     /// The edit is refused if it would change anything that it does not name.
     pub asks_first: bool,
+    /// The number of the client's command. If any node has made a change for it already, that one is confirmed instead.
+    pub command: Option<u64>,
 }
 
 impl Guard {

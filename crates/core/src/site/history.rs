@@ -9,11 +9,12 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 
 use super::change_id::ChangeId;
-use super::document::{Changes, Document, HISTORY, hash};
+use super::document::{Changes, Document, HISTORY, PLAYLISTS, hash};
 use super::refusal::Refusal;
 use super::room_settings::ROOM_SETTINGS;
-use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT};
+use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT, as_text};
 use super::{long_text, stamps};
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Field, Key, Stamp, Value};
 
 /// A revision is the hash of this many of the latest changes' ids. One would not do, because a change from another node can arrive after
@@ -60,6 +61,11 @@ impl Change {
             }
         }
         Err(Refusal::NothingToUndo)
+    }
+
+    /// The id of the change that the command with this number has made, at any node.
+    pub(super) fn of_command(document: &Document, command: u64) -> Option<ChangeId> {
+        ids(document).find(|id| id.0 as u32 == hash(&command) as u32)
     }
 
     /// A number that stands for the changes so far. It is the same on all nodes that have them.
@@ -123,10 +129,11 @@ impl Change {
         self.fields.iter().any(|field| field.former.is_some())
     }
 
-    /// A new id, and the changes that add this change to the history under it.
-    pub(super) fn recording(&self, document: &Document, random: u32) -> (ChangeId, Changes) {
+    /// A new id, and the changes that add the change of this command to the history under it.
+    pub(super) fn recording(&self, document: &Document, command: u64) -> (ChangeId, Changes) {
         let latest = ids(document).max().map_or(0, |id| (id.0 >> 32) as u32);
-        let id = ChangeId(u64::from(latest.saturating_add(1)) << 32 | u64::from(random));
+        let id =
+            ChangeId(u64::from(latest.saturating_add(1)) << 32 | u64::from(hash(&command) as u32));
         let text = BASE64_STANDARD.encode(postcard::to_stdvec(self).unwrap_or_default());
         (
             id,
@@ -141,11 +148,32 @@ impl Change {
     pub(super) fn reversal(&self, document: &Document) -> Result<Changes, Refusal> {
         let (held, changed): (Vec<_>, Vec<_>) =
             self.fields.iter().partition(|field| field.holds(document));
-        if held.is_empty() || changed.iter().any(|field| is_saved(&field.key)) {
+        if held.is_empty()
+            || changed.iter().any(|field| is_saved(&field.key))
+            || held.iter().any(|field| self.is_built_on(field, document))
+        {
             return Err(Refusal::ChangedSince(self.what.clone()));
         }
         let restored = |field: &Written| (field.key.clone(), field.former.clone());
         Ok(held.into_iter().map(restored).collect())
+    }
+
+    /// Whether a later change relies on a name that this one has written: it has given the former name to something else, or has added
+    /// songs to the playlist that this one has created.
+    fn is_built_on(&self, written: &Written, document: &Document) -> bool {
+        let Key { table, row, column } = &written.key;
+        if column != NAME {
+            return false;
+        }
+        let Some(former) = as_text(written.former.as_ref()) else {
+            let mut values = document.row(table, row);
+            return table == PLAYLISTS && values.any(|(key, _)| self.keys().all(|own| own != key));
+        };
+        document.column(table, NAME).any(|(other, field)| {
+            let is_namesake =
+                as_text(field.value.as_ref()).is_some_and(|name| is_same_name(name, former));
+            other != row && field.stamp > written.stamp && is_namesake
+        })
     }
 
     fn read(document: &Document, id: ChangeId) -> Option<Change> {

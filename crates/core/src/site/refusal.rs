@@ -9,7 +9,7 @@ const MAX_LISTED: usize = 12;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Refusal {
-    #[error("there is no room named {name}; {}", list_rooms(rooms))]
+    #[error("there is no room {}; {}", called(name), list_rooms(rooms))]
     NoSuchRoom { name: String, rooms: Vec<String> },
     #[error(
         "{name} can mean several speakers; use one of their ids instead (see lanradio rooms): {}",
@@ -92,6 +92,15 @@ impl Refusal {
         Refusal::Invalid(format!(
             "{table}.{row}.{column} is not valid; compare it with the output of lanradio site export"
         ))
+    }
+}
+
+/// The web page asks for rooms by id, which would mean nothing to its user.
+fn called(name: &str) -> String {
+    if name.len() == 16 && name.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        "like that any more".into()
+    } else {
+        format!("named {name}")
     }
 }
 

@@ -120,6 +120,7 @@ async fn add_rules(client: &RouteClient, file: Vec<u8>, given: SheetQuery) -> Ht
         let guard = Guard {
             revision: given.revision,
             asks_first: given.ask_first,
+            command: None,
         };
         import.edit = work::apply(client, number, guard, edit, import.edit.warnings).await?;
     }
@@ -238,6 +239,7 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
         let guard = Guard {
             revision: given.revision,
             asks_first: given.ask_first,
+            command: None,
         };
         work::apply(client, number, guard, edit, notes).await?
     };

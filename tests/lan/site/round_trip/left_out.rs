@@ -35,6 +35,14 @@ pub(super) const REQUESTS: List = &[
 pub(super) const INPUTS: List = &[
     ("*?id", "it only identifies a repeated request"),
     (
+        "*?revision *?ask_first",
+        "they only make an edit conditional",
+    ),
+    (
+        "playlists/*?entry playlists/move?after radios/save?instead_of schedule/day?instead_of",
+        "they only name the item that is changed",
+    ),
+    (
         "*?dry_run schedule/import?new_sound",
         "they are for previews",
     ),
@@ -117,6 +125,10 @@ pub(super) const FIELDS: List = &[
     (
         "site#/*/revision",
         "it only tells a client when to ask again",
+    ),
+    (
+        "site#/revision playlists?name=*#/entries/*",
+        "they only tell an edit what its client has seen",
     ),
     (
         "schedule?*#/clock/now schedule?*#/clock/unix_ms",

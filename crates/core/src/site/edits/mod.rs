@@ -103,6 +103,20 @@ pub(super) struct Context<'a> {
 }
 
 impl Edit {
+    /// The guest networks that the edit sets.
+    pub fn guest_networks(&self) -> Vec<Network> {
+        match self {
+            Edit::GuestNetworks(networks) => networks.clone(),
+            Edit::Import(values) => {
+                let listed = values
+                    .iter()
+                    .find(|(key, _)| key.column == schema::GUEST_NETWORKS);
+                networks::from_value(listed.map(|(_, value)| value)).unwrap_or_default()
+            }
+            _ => Vec::new(),
+        }
+    }
+
     /// What the edit does, if it changes something saved. Volumes, moves and the alarm do not.
     fn describe(&self, view: &View) -> Option<String> {
         let named = |room: &str| view.find_room(room).map_or(room, Room::name).to_owned();
@@ -272,7 +286,11 @@ impl<'a> Editor<'a> {
             .filter(|speaker| !speaker.is_online())
             .collect();
         match offline[..] {
-            [] => return Err(Refusal::Online(room.into())),
+            [] => {
+                return Err(Refusal::Online(
+                    self.view.find_room(room).map_or(room, Room::name).into(),
+                ));
+            }
             [_, _, ..] => drop(self.view.find_room(room)?),
             [_] => {}
         }

@@ -123,6 +123,8 @@ impl Editor<'_> {
         let percent = wanted.min(speaker.info.max_volume.max(stored));
         match change {
             VolumeChange::By(0..) => percent.max(stored),
+            // A slider stops at the limit, where the room is already.
+            _ if wanted == speaker.info.max_volume => percent.max(stored),
             _ => percent,
         }
     }

@@ -8,13 +8,14 @@ use super::world::{SECOND, World};
 const ASKING: Guard = Guard {
     revision: None,
     asks_first: true,
+    command: None,
 };
 
 /// The guard of a client that looks at `host` now.
 fn seeing(world: &World, host: usize) -> Guard {
     Guard {
         revision: Some(Change::revision(world.site(host).document())),
-        asks_first: false,
+        ..Guard::default()
     }
 }
 
@@ -167,4 +168,21 @@ fn radio_is_renamed_in_one_change_but_not_onto_another() {
     assert_eq!(world.site(0).saved().radios, ["blues", "news"].map(radio));
     world.edit(0, Edit::Undo(renamed));
     assert_eq!(world.site(0).saved().radios, ["jazz", "news"].map(radio));
+}
+
+#[test]
+fn command_that_is_repeated_through_another_node_makes_one_change() {
+    let mut world = World::of(&["bar", "hall"]);
+    let guard = Guard {
+        command: Some(7),
+        ..Guard::default()
+    };
+    let changes = [0, 1].map(|host| {
+        let add = Edit::Saved(AddToPlaylist("mix".into(), vec![1]));
+        let ticket = submit(&mut world, host, add, guard).unwrap();
+        world.run(SECOND);
+        world.done[&ticket].change.unwrap()
+    });
+    assert_eq!(changes[0], changes[1]);
+    assert_eq!(world.site(1).saved().playlists[0].songs, [1]);
 }

@@ -143,3 +143,27 @@ fn reference_to_the_new_name_follows_the_undo_of_a_rename_unless_another_room_ha
         );
     }
 }
+
+#[test]
+fn change_that_a_later_one_builds_on_is_not_undone() {
+    let mut world = World::of(&["", ""]);
+    let [hall, gym] = [0, 1].map(|host| world.seen(0, host).unwrap().info.id.to_string());
+    rename(&mut world, 0, &hall, "Hall");
+    let to = |room: &str, name: &str| Edit::Rename(room.into(), Some(name.into()));
+    let save = |name: &str| Edit::Saved(SavePlaylist(name.into(), vec![1]));
+    let renamed = Edit::Saved(RenamePlaylist("b".into(), "c".into()));
+    world.edit(0, save("b"));
+    for (own, later) in [
+        (to(&hall, "Office"), to(&gym, "hall")),
+        (save("a"), Edit::Saved(AddToPlaylist("a".into(), vec![2]))),
+        (renamed, save("B")),
+    ] {
+        let own = change(&mut world, 0, own);
+        world.run(SECOND);
+        let later = change(&mut world, 1, later);
+        let refusal = world.submit(0, Edit::Undo(own));
+        assert!(matches!(refusal, Err(Refusal::ChangedSince(_))));
+        world.edit(1, Edit::Undo(later));
+        world.edit(0, Edit::Undo(own));
+    }
+}

@@ -153,7 +153,7 @@ fn quiet_rooms_stay_quiet_if_the_loud_one_leaves_or_restarts_during_the_silence(
 fn volumes_return_when_a_limit_is_lifted() {
     let world = &mut house(&[90, 40]);
     world.edit(0, Edit::MaxVolume(Some(30)));
-    for change in [Mute(true), Mute(false), By(5)] {
+    for change in [Mute(true), Mute(false), By(5), To(30)] {
         assert_eq!(turn_all(world, 0, change), [30, 30]);
         turn_one(world, 0, change);
     }
