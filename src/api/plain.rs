@@ -94,12 +94,12 @@ pub(crate) fn without_commands(message: &str) -> Option<String> {
 fn names_command(text: &str) -> bool {
     let words = Vec::from_iter(text.split([' ', '(', ')', ',', ';', '.', '`']));
     let is_flag = |word: &str| word.len() > 2 && word.starts_with("--");
-    // The command that installs ffmpeg depends on the system.
-    text.contains(" ffmpeg`")
+    // The commands of other programs are set in backticks.
+    text.contains('`')
         || words.windows(2).any(|pair| match pair[0] {
             "lanradio" => COMMANDS.split(' ').any(|command| command == pair[1]),
             "ffmpeg" => pair[1].starts_with('-'),
-            word => word == "sudo" || is_flag(word) || is_flag(pair[1]),
+            word => is_flag(word) || is_flag(pair[1]),
         })
 }
 

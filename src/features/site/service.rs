@@ -18,9 +18,11 @@ use crate::api::role::Me;
 
 use crate::reporting::notice::{Merge, Notice};
 use lanradio_core::site::{
-    Change, Confirmation, Document, Edit, GuestMode, Origin, Replacement, Saved, Site, logins,
+    Change, Confirmation, Document, Edit, GuestMode, Origin, Replacement, Saved, SavedEdit, Site,
+    logins,
 };
-use lanradio_timetable::Timetable;
+use lanradio_timetable::{Action, MusicKind, Timetable};
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::site::{Identity, Key, SpeakerId, Value};
 use lanradio_wire::time::Instant;
@@ -153,6 +155,12 @@ impl SiteService {
             }
             Timetable::bind_backup(site.document(), values);
         }
+        if request.guard.asks_first {
+            let orphans = orphaned_rules(&request.edit, site.document());
+            if let Err(refusal) = request.guard.check_side_effects(orphans) {
+                return reply.refuse(refusal.into());
+            }
+        }
         self.edits.apply(site, request, String::new(), reply, now);
     }
 
@@ -266,6 +274,26 @@ pub(crate) fn backup_values(
         *address = logins::open(address, keys);
     }
     values
+}
+
+/// A sentence for each rule that plays the playlist or radio whose name the edit takes away. Rules follow only a renamed playlist.
+fn orphaned_rules(edit: &Edit, document: &Document) -> Vec<String> {
+    let (kind, name) = match edit {
+        Edit::Saved(SavedEdit::DeletePlaylist(name)) => (MusicKind::Playlist, name),
+        Edit::Saved(SavedEdit::DeleteRadio(name)) => (MusicKind::Radio, name),
+        Edit::Saved(SavedEdit::ChangeRadio(name, new)) if !is_same_name(name, &new.name) => {
+            (MusicKind::Radio, name)
+        }
+        _ => return Vec::new(),
+    };
+    let rules = Timetable::of(document, |_| None).rules.into_iter();
+    let users = rules.filter(|rule| {
+        matches!(&rule.action, Action::Play { music, .. } if is_same_name(music, name))
+            && rule.music_kind.is_none_or(|own| own == kind)
+    });
+    users
+        .map(|rule| format!("The timetable’s rule for {} loses its music.", rule.when))
+        .collect()
 }
 
 fn undone((undone, confirmation): (String, Confirmation)) -> Undone {

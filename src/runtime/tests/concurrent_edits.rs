@@ -109,7 +109,8 @@ impl Run {
     }
 
     fn edit_timetable(&mut self, node: Id, edit: timetable::Edit) -> Result<(), RequestError> {
-        let (number, edit) = (self.random.bits(), Box::new(edit));
+        // Both generators have one seed, and a number that is used twice would mark a repeated command.
+        let (number, edit) = (!self.random.bits(), Box::new(edit));
         self.world
             .ask(
                 node,

@@ -307,6 +307,13 @@ fn edit_with_side_effects_asks_first_and_the_form_keeps_what_was_typed() {
     assert!(sentence.contains("enabled again: “Assembly”"), "{sentence}");
     answer(phone, &sentence, "Yes, go ahead");
     cafe.stores(("schedule", "/rules/0/enabled"), "true");
+
+    cafe.studio.run("radio add Jazz http://a.invalid/").exits(0);
+    add(&cafe.studio, "2099-01-01 08:00-17:00", "--play Jazz");
+    show(phone, "library/radios", &["Jazz", "Delete"]);
+    phone.wait("$('#question').textContent.includes('08:00-17:00 loses its music')");
+    phone.tap("No, change nothing");
+    cafe.stores(("radios", "/radios/0/name"), "Jazz");
 }
 
 #[test]

@@ -11,11 +11,8 @@ use crate::features::library::service::SiteLibrary;
 use crate::features::saved::documents::{Edited, SongsAdded};
 use crate::features::site::request::{EditSite, GetSaved};
 use crate::features::site::routes::apply;
-use crate::features::timetable::request::GetTimetable;
 use crate::sources::radio::Reach;
 use lanradio_core::site::{Edit, Radio, SavedEdit};
-use lanradio_timetable::{Action, MusicKind};
-use lanradio_wire::directory::is_same_name;
 
 /// A body may list many songs. All stations share the playlists and radios, so a station does not narrow a command.
 const SAVED: Group = Group {
@@ -185,7 +182,6 @@ impl Command for DeletePlaylist {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
         check_editable(&cx, &self.name).await?;
-        check_rules(&cx, MusicKind::Playlist, &self.name).await?;
         edit(&cx, SavedEdit::DeletePlaylist(self.name)).await
     }
 }
@@ -219,9 +215,6 @@ impl Command for SaveRadio {
         let Some(former) = instead_of else {
             return edit(&cx, SavedEdit::SaveRadio(name, address)).await;
         };
-        if !is_same_name(&former, &name) {
-            check_rules(&cx, MusicKind::Radio, &former).await?;
-        }
         edit(&cx, SavedEdit::ChangeRadio(former, Radio { name, address })).await
     }
 }
@@ -240,7 +233,6 @@ impl Command for DeleteRadio {
     const IGNORED: &[Ignored] = &[CHOICE, Ignored::Any(&["address", "position", "to"])];
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Edited> {
-        check_rules(&cx, MusicKind::Radio, &self.name).await?;
         edit(&cx, SavedEdit::DeleteRadio(self.name)).await
     }
 }
@@ -262,21 +254,6 @@ async fn check_hidden_file(cx: &Context<EditSite>, name: &str) -> HttpResult<()>
         format!("The playlist file “{name}” loses its name to this playlist, and is then listed by its path.")
     });
     Ok(cx.guard.check_side_effects(Vec::from_iter(sentence))?)
-}
-
-/// Asks first if rules play the playlist or radio whose name is about to go.
-async fn check_rules(cx: &Context<EditSite>, kind: MusicKind, name: &str) -> HttpResult<()> {
-    if !cx.guard.asks_first {
-        return Ok(());
-    }
-    let (table, _) = cx.client.call(GetTimetable).await?;
-    let users = table.rules.iter().filter(|rule| {
-        matches!(&rule.action, Action::Play { music, .. } if is_same_name(music, name))
-            && rule.music_kind.is_none_or(|own| own == kind)
-    });
-    let sentences =
-        users.map(|rule| format!("The timetable’s rule for {} loses its music.", rule.when));
-    Ok(cx.guard.check_side_effects(sentences.collect())?)
 }
 
 /// Puts the chosen songs into their playlist, with the edit that `to_edit` makes of its name and their ids.

@@ -323,7 +323,13 @@ fn full_site_refuses_more_songs_keeps_room_for_its_rooms_and_can_be_restored() {
     assert_eq!(world.site(0).guest_networks(), []);
     world.edit(1, Edit::Import(values));
     heal(&mut world);
-    assert!(world.site(0).saved() == before);
+    // A restored song is a new entry, with an id of its own.
+    let after = world.site(0).saved();
+    let [old, new] = [&before, &after].map(|saved| {
+        let lists = saved.playlists.iter().map(|one| (&one.name, &one.songs));
+        (Vec::from_iter(lists), &saved.radios)
+    });
+    assert!(new == old);
     assert_eq!(world.site(0).guest_networks(), networks);
     assert_eq!(
         world.site(0).guests(),
