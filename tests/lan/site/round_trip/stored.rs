@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use lanradio_core::site::{Contents, Document};
+use lanradio_wire::site::Key;
 use testkit::wait_until;
 use walkdir::WalkDir;
 
@@ -84,8 +85,13 @@ fn document(folder: &Path) -> Document {
 }
 
 fn values(document: &Document) -> BTreeSet<(String, String)> {
+    // A removed room keeps its settings in case it returns, but is no part of a backup.
+    let is_removed = |key: &Key| {
+        let listing = document.field(&Key::new("speakers", &key.row, "resident"));
+        key.table == "speakers" && listing.is_some_and(|field| field.value.is_none())
+    };
     let values = document.fields().filter_map(|(key, field)| {
-        let value = field.value.as_ref()?;
+        let value = field.value.as_ref().filter(|_| !is_removed(key))?;
         Some((
             format!("{}.{}", key.table, key.column),
             format!("{value:?}"),
