@@ -33,7 +33,7 @@ export class StationClock {
 /** Only Chromium includes the output's latency in `getOutputTimestamp`. It rounds `outputLatency` to 8 ms, so that is no substitute. */
 const hasTrueTimestamps = () => /Chrome\//.test(navigator.userAgent);
 
-/** The sound card's clock. Its readings form a sawtooth that is one buffer high, and whose top agrees with a recording. */
+/** The sound card's clock. Its readings form a sawtooth that is one buffer high. Its top agrees with a recording in Chromium, and its middle in Firefox. */
 export class CardClock {
   /** @type {number[]} */
   #readings = [];
@@ -51,7 +51,8 @@ export class CardClock {
     const { contextTime, performanceTime = 0 } = context.getOutputTimestamp();
     const heardS = context.currentTime - (context.outputLatency ?? USUAL_LATENCY_S);
     const startMs = hasTrueTimestamps() && contextTime ? performanceTime - contextTime * 1000 : now() - heardS * 1000;
+    const share = hasTrueTimestamps() ? 0.9 : 0.5;
     this.#readings = [...this.#readings.slice(-49), startMs];
-    return [...this.#readings].sort((one, other) => one - other)[Math.floor(this.#readings.length * 0.9)];
+    return [...this.#readings].sort((one, other) => one - other)[Math.floor(this.#readings.length * share)];
   }
 }
