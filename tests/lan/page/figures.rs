@@ -47,7 +47,7 @@ fn first_load_bytes(songs: usize) -> usize {
         )
         .unwrap();
     }
-    // Every change of the queue sends an event, which is not part of the load. So the station is paused, with all of its songs encoded.
+    // Every change of the queue sends an event, which is not part of the load. So the station is paused, with all the songs that it encodes ahead.
     studio.tone("first.wav", 120_000, 440.0);
     let sender = studio.start("send first.wav music/0 --library music --complexity 0 --events -");
     sender.wait_event("on_air");
@@ -60,7 +60,7 @@ fn first_load_bytes(songs: usize) -> usize {
     let songs =
         "fetch('/programme').then(response => response.json()).then(({ tracks }) => tracks)";
     direct.wait(&format!(
-        "(await {songs}).filter(track => track.frames).length === 101"
+        "(await {songs}).filter(track => track.frames).length === 99"
     ));
     drop(direct);
 
