@@ -11,7 +11,7 @@ use crate::network::target::Target;
 use crate::network::transport::{NetworkConfig, Transport};
 use lanradio_sys::sockets::Join;
 
-/// The queries of a search, which last three seconds. A box answers one that lacks its passphrase only once a second, and by multicast.
+/// The queries of a search, which last three seconds. A box answers one that lacks its passphrase only by multicast, which is easily lost.
 const QUERIES: u32 = 30;
 
 /// Opens a transport on the service's network.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::base::console::Console;
 use crate::network::transport::Transport;
+use lanradio_core::site::STRANGERS_EVERY;
 use lanradio_sys::sockets::describe_send_error;
 use lanradio_wire::at_port;
 use lanradio_wire::control::{Heartbeat, Hello, Message, State};
@@ -23,6 +24,10 @@ const MULTICAST_TRIES: u32 = 2;
 pub(crate) const MAX_QUERIES: u32 = 6;
 /// The interval between queries.
 const QUERY_INTERVAL: Duration = Duration::from_millis(100);
+// A node with another passphrase gets two chances to show itself, whenever it has sent its last beacon.
+const _: () = assert!(
+    (MAX_QUERIES as u128 - 1) * QUERY_INTERVAL.as_millis() >= 2 * STRANGERS_EVERY.as_millis()
+);
 /// How long to wait for other nodes after the first answer.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 /// A node that has been running this long knows all the others, and its document is up to date.

@@ -34,6 +34,9 @@ pub(crate) fn check(config: &NetworkConfig, change: Change) -> Result<(), AppErr
     };
     let before = change.before.map(|keys| Answers::collect(config, keys));
     let before = before.transpose().map_err(cannot_ask)?.unwrap_or_default();
+    // The beacon of a node that refuses the keys is only overheard, and may be missed. Its answer to the old keys is a second witness.
+    let is_refused_here =
+        after.is_refused_here || before.is_accepted_here && !after.is_accepted_here;
     let lost = before.others.difference(&after.others).next();
     match (lost, change.replaces_all) {
         (Some(lost), false) => Err(refusal(&format!(
@@ -43,7 +46,7 @@ pub(crate) fn check(config: &NetworkConfig, change: Change) -> Result<(), AppErr
             "the running site at {lost} uses another passphrase, so this computer would be locked out; {CHECK_WORDS}"
         ))),
         // A room whose passphrase was wrong may take one that other computers use.
-        (None, true) if after.is_refused_here && after.others.is_empty() => Err(refusal(&format!(
+        (None, true) if is_refused_here && after.others.is_empty() => Err(refusal(&format!(
             "lanradio is running on this computer with another passphrase, and no other computer answers to the new one; {CHECK_WORDS}"
         ))),
         (None, _) => Ok(()),
@@ -57,6 +60,8 @@ const CHECK_WORDS: &str = "compare the words with `lanradio key show` on another
 struct Answers {
     /// The other computers that accept the keys.
     others: BTreeSet<IpAddr>,
+    /// Whether a node on this computer accepts them.
+    is_accepted_here: bool,
     /// Whether a node on this computer has another passphrase.
     is_refused_here: bool,
 }
@@ -81,6 +86,7 @@ impl Answers {
         let mut strangers = transport.site.strangers.keys();
         Ok(Answers {
             others: computers.filter(|at| *at != own).collect(),
+            is_accepted_here: nodes.keys().any(|node| node.ip() == own),
             is_refused_here: strangers.any(|one| one.at == own && one.has_passphrase()),
         })
     }

@@ -14,8 +14,9 @@ const SPREAD_PER_NODE_MS: u64 = 20;
 /// Of two speakers with one id, the younger takes a new one. Ages this close are a tie, which the process ids decide. The two margins
 /// differ, so that a beacon's travel time can make both yield, but never neither.
 const TIE_MS: (u64, u64) = (400, 600);
-/// The minimum interval between beacons that are prompted by a computer with another passphrase.
-const STRANGERS_EVERY: Duration = Duration::from_secs(1);
+/// A query with another passphrase prompts a beacon only this long after the last one. A command must keep asking for longer, or it may
+/// never hear of the node.
+pub const STRANGERS_EVERY: Duration = Duration::from_millis(200);
 
 impl Site {
     /// Handles a message of the process at `from`. The error is the reason for rejecting it.

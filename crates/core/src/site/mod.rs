@@ -69,6 +69,7 @@ pub use document::{Changes, Document, FULL_AT, MAX_FIELDS, RENAMES, TIMETABLE_TA
 pub use edits::{Edit, Move, backup, backup_with_stations};
 use exchange::Exchange;
 pub use faults::{FaultLog, Reported, Symptom};
+pub use gossip::STRANGERS_EVERY;
 pub use guard::Guard;
 pub use guests::{GuestMode, Guests};
 pub use history::Change;

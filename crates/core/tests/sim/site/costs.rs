@@ -127,3 +127,27 @@ fn edit_writes_one_block() {
         assert!(bytes as u64 <= DAY_S / every_s * 4_200);
     }
 }
+
+#[test]
+fn stranger_is_shown_a_beacon_whenever_it_asks_but_cannot_flood_the_group() {
+    // The beacons that a lone node sends to the group while a stranger asks every `every_ms`.
+    let beacons = |from_ms: u64, for_ms: u64, every_ms: u64| {
+        let mut world = World::new(1);
+        let host = world.add("hall", false);
+        world.start(host);
+        world.run(from_ms * MS);
+        let mut beacons = 0;
+        for _ in 0..for_ms / every_ms {
+            world.network.sent_bytes = 0;
+            world.input(host, |site, now| site.handle_stranger(now));
+            world.run(every_ms * MS);
+            beacons += usize::from(world.network.sent_bytes > 0);
+        }
+        beacons
+    };
+    // A command asks six times.
+    for from_ms in (0..2_000).step_by(50) {
+        assert!(beacons(from_ms, 600, 100) >= 2, "from {from_ms} ms");
+    }
+    assert!(beacons(2_000, 5_000, 10) <= 25);
+}
