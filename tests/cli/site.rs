@@ -74,6 +74,20 @@ fn idle_site_is_told_how_to_start_music_and_the_network_is_not_blamed() {
 
 #[test]
 #[ignore = "slow"]
+fn command_does_not_wait_for_a_leader_that_a_settled_node_knows_to_be_absent() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    studio.tone("music/a.wav", 1_000, 440.0);
+    // Without a room, the message says how long the command has waited.
+    let _attic = studio.start("send --library music");
+    wait_until("a wait of less than a second", || {
+        let finished = studio.run("queue").exits(3).says(&["nothing is on air"]);
+        finished.stderr.contains("ms)")
+    });
+}
+
+#[test]
+#[ignore = "slow"]
 fn idle_rooms_are_listed_and_adjusted_and_plain_nodes_store_nothing() {
     let studio = Studio::new();
     let bar = room(&studio, "--name bar --page 127.0.0.1:0");

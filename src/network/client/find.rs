@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use super::off_air::OffAirCheck;
 use crate::base::console::Console;
 use crate::network::transport::Transport;
 use lanradio_core::site::STRANGERS_EVERY;
@@ -35,7 +36,8 @@ pub(crate) const SETTLED_MS: u64 = 2_000;
 /// The most nodes that a request is tried on.
 const MAX_TRIED: usize = 4;
 
-/// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`.
+/// Queries the leader. Returns its heartbeat and its address, or `None` if no leader answers within `timeout`, or the site knows
+/// sooner that there is none.
 pub(crate) fn find_leader(
     transport: &mut Transport,
     timeout: Duration,
@@ -59,14 +61,14 @@ pub(crate) fn find_leader(
         .sockets
         .wait(&transport.system.waiter, Some(start));
     transport.drain(|_| {});
+    let station = transport.target.station.name().unwrap_or_default();
+    let peers = transport.search.hosts.peers.iter().copied().collect();
+    let mut off_air = OffAirCheck::new(station, peers, start);
     let mut answer = None;
     while answer.is_none() && transport.now() < end && !transport.system.signals.stop_asked() {
         if transport.now() >= retry_at {
             retry_at = transport.now() + RETRY_INTERVAL;
             tries += 1;
-            if tries == MULTICAST_TRIES {
-                transport.send_notice(&Notice::Query); // the user may mean another station
-            }
             if tries > MULTICAST_TRIES {
                 transport.greet_leaders(&hello);
             } else if let Err(error) = transport.send_control(&Message::Hello(hello.clone())) {
@@ -77,10 +79,17 @@ pub(crate) fn find_leader(
                 ));
             }
         }
+        if off_air.poll_query(transport.now()) {
+            transport.query_site();
+            transport.send_notice(&Notice::Query); // the user may mean another station
+        }
+        let until = retry_at.min(off_air.poll_timeout().unwrap_or(end)).min(end);
         transport
             .system
             .sockets
-            .wait(&transport.system.waiter, Some(retry_at.min(end)));
+            .wait(&transport.system.waiter, Some(until));
+        // Whatever has arrived by this time is read before the verdict.
+        let now = transport.now();
         transport.drain(|datagram| {
             if let Ok(datagram) = datagram
                 && let Ok(Message::Heartbeat(beat)) = Message::parse(datagram.bytes)
@@ -89,6 +98,14 @@ pub(crate) fn find_leader(
                 answer.get_or_insert((*beat, datagram.from));
             }
         });
+        while let Some(message) = transport.site.poll() {
+            if let Body::Beacon(beacon) = message.body {
+                off_air.handle_beacon(message.from.ip(), &beacon, message.arrived);
+            }
+        }
+        if off_air.is_off_air(now) {
+            break;
+        }
     }
     answer
 }

@@ -13,7 +13,7 @@ use crate::network::http_client::FetchError;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
 
-/// How long to wait for a station's heartbeat.
+/// How long to wait for a station's heartbeat, unless the site knows that the station is off air.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a request is retried while the leader does not answer.
 const RETRY_PERIOD: Duration = Duration::from_secs(6);
@@ -62,12 +62,15 @@ impl CommandClient<'_> {
     }
 
     fn send_to_leader<R>(&mut self, request: &Request) -> Result<Option<Response<R>>, ClientError> {
+        let began = self.transport.now();
         let Some((beat, from)) = find_leader(self.transport, DISCOVERY_TIMEOUT, self.console)
         else {
             if self.transport.system.signals.stop_asked() {
                 return Ok(None);
             }
-            return Err(ClientError::Other(self.no_station()));
+            let waited_ms = self.transport.now().since(began).as_millis() as u64;
+            let waited = Duration::from_millis(waited_ms).min(DISCOVERY_TIMEOUT);
+            return Err(ClientError::Other(self.no_station(waited)));
         };
         if beat.succession.is_bridged {
             return Err(ClientError::refused(BEHIND_BRIDGE));
@@ -84,7 +87,7 @@ impl CommandClient<'_> {
     }
 
     /// The error of a command that has heard no leader. Warns of the stations that the user may have meant.
-    fn no_station(&mut self) -> AppError {
+    fn no_station(&mut self, waited: Duration) -> AppError {
         if let Some(stranger) = self.transport.strangers.on_air {
             if find_nodes(self.transport).is_empty() {
                 return AppError::Refused(stranger.sentence());
@@ -97,7 +100,7 @@ impl CommandClient<'_> {
             self.console.warn(&others);
         }
         AppError::NoStation {
-            timeout: DISCOVERY_TIMEOUT,
+            timeout: waited,
             group: self.transport.group,
             interface: self.transport.interface().to_string(),
         }

@@ -5,6 +5,7 @@
 pub(crate) mod find;
 mod leader;
 pub(crate) mod lockout;
+mod off_air;
 mod site;
 
 use std::marker::PhantomData;

@@ -367,6 +367,7 @@ impl<P: Platform> Services<P> {
             sounds: self.timetable.sounds_digest(),
             faults: self.problems.own_faults(&self.site),
             has_announcement: self.announce.has_incoming_clip(),
+            expects_leader: node.is_founding() || self.transport.strangers.on_air.is_some(),
         });
     }
 

@@ -226,6 +226,7 @@ impl Site {
         let mut beacon = self.beacon(Route::Direct, false);
         if is_query {
             beacon.presence.rooms_digest = self.settled_rooms_digest();
+            beacon.presence.active_stations = self.active_stations();
         }
         self.send(Destination::Node(to), Body::Beacon(beacon));
     }

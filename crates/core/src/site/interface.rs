@@ -63,6 +63,8 @@ pub struct Activity {
     pub faults: Vec<Fault>,
     /// Its room is playing an announcement to chosen rooms, or is about to.
     pub has_announcement: bool,
+    /// See `Presence::expects_leader`.
+    pub expects_leader: bool,
 }
 
 /// Where a datagram goes.

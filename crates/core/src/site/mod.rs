@@ -12,7 +12,7 @@
 //! * `saved`, `long_text`, [`logins`]: playlists and radios; `renamed_songs`: playlists that follow their files
 //! * `history`: the changes that can be undone; `guard`: edits that must not overwrite one unseen; `renames`: how rules follow a room or a playlist
 //! * `neighbours`, `beacons`, `exchange`: who is running, and how copies converge; `faults`: what is wrong at each node
-//! * `roll_call`: when a short command has heard of all rooms
+//! * `roll_call`: when a short command has heard of all rooms, or knows that a station is off air
 //! * `speaker`: this node's own settings; `editing`, `pending`: when an edit is confirmed; `persistence`, `journal`, [`framing`]: the copy on disk
 
 mod arrival;
@@ -192,6 +192,8 @@ impl Site {
                 rooms_digest: None,
                 left: None,
                 has_announcement: None,
+                expects_leader: None,
+                active_stations: None,
             },
             flags,
             neighbours: Neighbours::default(),
@@ -442,6 +444,7 @@ impl Site {
             sounds: self.activity.sounds,
             faults: self.activity.faults.clone(),
             has_announcement: self.activity.has_announcement.then_some(true),
+            expects_leader: self.activity.expects_leader.then_some(true),
             station: Some(station.clone()),
             has_saved: membership::has_saved(&self.document),
             ..self.presence.clone()

@@ -2,14 +2,19 @@
 //!
 //! A node that has been on the network for a while knows the rooms. It answers a query with a digest of them, and the command compares
 //! that with the digest of its own view. A room whose answer is late or lost makes the two differ.
+//!
+//! The same answer says which stations may be on air, which saves a command the wait for a leader that does not exist.
 
 use std::time::Duration;
 
 use super::{SETTLES_AFTER, Site, SpeakerView, hash};
+use lanradio_wire::site::{Cause, Playback, Presence, StationSet};
 use lanradio_wire::time::Instant;
 
 /// The shortest wait. It lets a room answer that the other nodes do not know.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
+/// A process that is younger than this may be about to found or resume its station.
+const STARTS_WITHIN: Duration = Duration::from_secs(2);
 
 impl Site {
     /// Whether this node's view has the same rooms as that of each node that has answered its query with a digest. False without such an
@@ -33,9 +38,34 @@ impl Site {
 
     /// The digest for an answer to a query; `None` while this node is itself new on its network.
     pub(super) fn settled_rooms_digest(&self) -> Option<u64> {
-        let is_settled =
-            self.is_settled(self.now) && self.now >= self.beacons.joined_at() + SETTLES_AFTER;
-        is_settled.then(|| self.rooms_digest())
+        self.knows_network().then(|| self.rooms_digest())
+    }
+
+    /// The stations that are on air or may soon be, for an answer to a query. `None` if this node cannot tell.
+    pub(super) fn active_stations(&self) -> Option<StationSet> {
+        let mut causes = self.presence.faults.iter().map(|fault| fault.cause);
+        let hears_other_protocol =
+            causes.any(|cause| matches!(cause, Cause::OlderProtocol | Cause::NewerProtocol));
+        if hears_other_protocol || !self.knows_network() {
+            return None;
+        }
+        // Followers report their station as playing throughout a takeover.
+        let is_active = |(node, age): &(&Presence, Duration)| {
+            node.playback != Playback::Waiting
+                || node.expects_leader == Some(true)
+                || *age < STARTS_WITHIN
+        };
+        let others = self.all_neighbours();
+        let others = others.map(|node| (&node.presence, node.age(self.now)));
+        let nodes = others.chain([(&self.presence, self.now.since(self.started))]);
+        let active = nodes.filter(is_active);
+        Some(StationSet::of(
+            active.filter_map(|(node, _)| node.station.as_deref()),
+        ))
+    }
+
+    fn knows_network(&self) -> bool {
+        self.is_settled(self.now) && self.now >= self.beacons.joined_at() + SETTLES_AFTER
     }
 
     /// Covers everything that decides which speakers a room's name, or "everywhere", stands for.

@@ -8,6 +8,7 @@ mod field;
 mod identity;
 mod presence;
 pub mod resume;
+mod station_set;
 pub mod time;
 
 use std::net::SocketAddr;
@@ -26,6 +27,7 @@ pub use presence::{
     Channel, Fixed, MAX_DELAY_US, MAX_SETTINGS_BYTES, NumberedSetting, Playback, Presence, Speaker,
     is_name,
 };
+pub use station_set::StationSet;
 
 /// A query is padded to this length, so that a forged source address gains little amplification.
 const QUERY_BYTES: usize = 160;
@@ -318,6 +320,8 @@ mod tests {
             rooms_digest: None,
             left: None,
             has_announcement: None,
+            expects_leader: None,
+            active_stations: None,
         }
     }
 
@@ -385,6 +389,8 @@ mod tests {
                 settings: vec![setting(Value::Text("x".repeat(bytes - 8)))],
                 rooms_digest: Some(u64::MAX),
                 left: Some(u64::MAX),
+                expects_leader: Some(true),
+                active_stations: Some(StationSet::of(["", "a", "b", "c", "d", "e"])),
                 ..presence(&name, vec![longest.clone(); MAX_FAULTS])
             };
             beacon(presence).to_bytes()

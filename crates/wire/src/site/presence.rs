@@ -6,7 +6,7 @@ use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 use serde::{Deserialize, Serialize};
 
 use super::time::ClockOffer;
-use super::{Fault, Identity, MAX_FAULTS, Value};
+use super::{Fault, Identity, MAX_FAULTS, StationSet, Value};
 use crate::cbor;
 use crate::control::MAX_NAME_BYTES;
 use crate::ids::SpeakerId;
@@ -77,6 +77,12 @@ pub struct Presence {
     /// True while its room has an announcement to chosen rooms. It is `None` otherwise, which keeps the usual beacon short.
     #[n(18)]
     pub has_announcement: Option<bool>,
+    /// True while it founds its station, or hears a leader of it that has another passphrase. It is `None` otherwise.
+    #[n(19)]
+    pub expects_leader: Option<bool>,
+    /// The stations that may be on air, as far as it knows. Only a settled node's answer to a query has them.
+    #[n(20)]
+    pub active_stations: Option<StationSet>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.

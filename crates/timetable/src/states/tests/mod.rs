@@ -104,6 +104,8 @@ fn presence(n: usize) -> Presence {
         rooms_digest: None,
         left: None,
         has_announcement: None,
+        expects_leader: None,
+        active_stations: None,
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,
