@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use super::request::EditSite;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
-use lanradio_core::site::{Confirmation, Guard, Site};
+use lanradio_core::site::{Change, Confirmation, Edit, Guard, Site};
 use lanradio_wire::time::Instant;
 
 /// The ticket of an edit that no client waits for.
@@ -76,6 +76,23 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
             confirmation: None,
         });
         self.waiting.insert(ticket, (effect, reply));
+    }
+
+    /// Refuses a request that has failed its service's checks, unless another node has carried it out already. A removal, for example,
+    /// fails the second time. Such a request is confirmed with `effect`.
+    pub(crate) fn refuse_unless_made(
+        &mut self,
+        site: &mut Site,
+        (number, effect): (u64, E),
+        error: RequestError,
+        reply: Reply<R>,
+        now: Instant,
+    ) {
+        if Change::of_command(site.document(), number).is_none() {
+            return reply.refuse(error);
+        }
+        let nothing = EditSite::new(number, Edit::Write(Vec::new()));
+        self.apply(site, nothing, effect, reply, now);
     }
 
     /// Passes an error to the client of an edit that the site has taken back, if the ticket is one of these. It may then try again.

@@ -119,7 +119,8 @@ impl SiteService {
                 if let Some(result) = self.edits.repeated(request.number) {
                     return reply.send(result.map(undone));
                 }
-                match Change::find(site.document(), request.change) {
+                let undone = Change::undone_by(site.document(), request.number);
+                match Change::find(site.document(), undone.or(request.change)) {
                     Ok((id, change)) => {
                         let undo = EditSite::new(request.number, Edit::Undo(id));
                         self.edits.apply(site, undo, change.what, reply, now);
@@ -149,19 +150,13 @@ impl SiteService {
         if let Some(result) = self.edits.repeated(request.number) {
             return reply.send(result.map(undone));
         }
-        if let Edit::Import(values) = &mut request.edit {
-            if let Err(refusal) = Timetable::check_backup(site.document(), values) {
-                return reply.refuse(refusal.into());
-            }
-            Timetable::bind_backup(site.document(), values);
-        }
-        if request.guard.asks_first {
-            let orphans = orphaned_rules(&request.edit, site.document());
-            if let Err(refusal) = request.guard.check_side_effects(orphans) {
-                return reply.refuse(refusal.into());
+        match check_against_timetable(&mut request, site) {
+            Ok(()) => self.edits.apply(site, request, String::new(), reply, now),
+            Err(error) => {
+                let made = (request.number, String::new());
+                self.edits.refuse_unless_made(site, made, error, reply, now);
             }
         }
-        self.edits.apply(site, request, String::new(), reply, now);
     }
 
     /// Answers the edit that has waited under `ticket`, if it is one of this service.
@@ -294,6 +289,19 @@ fn orphaned_rules(edit: &Edit, document: &Document) -> Vec<String> {
     users
         .map(|rule| format!("The timetable’s rule for {} loses its music.", rule.when))
         .collect()
+}
+
+/// Checks what an edit does to the timetable, and binds the rules of an imported backup.
+fn check_against_timetable(request: &mut EditSite, site: &Site) -> Result<(), RequestError> {
+    if let Edit::Import(values) = &mut request.edit {
+        Timetable::check_backup(site.document(), values)?;
+        Timetable::bind_backup(site.document(), values);
+    }
+    if request.guard.asks_first {
+        let orphans = orphaned_rules(&request.edit, site.document());
+        request.guard.check_side_effects(orphans)?;
+    }
+    Ok(())
 }
 
 fn undone((undone, confirmation): (String, Confirmation)) -> Undone {

@@ -1,5 +1,7 @@
 //! A [`Site`]'s handling of the edits that people make, from the request to its confirmation or refusal.
 
+use super::change_id::ChangeId;
+use super::document::HISTORY;
 use super::history::Change;
 use super::pending::{Confirmation, Copies, Made, Overwritten};
 use super::schema::{PROCESS, SPEAKERS};
@@ -28,26 +30,22 @@ impl Site {
         now: Instant,
     ) -> Result<(), Refusal> {
         self.now = self.now.max(now);
+        if self.pending.is_full() {
+            return Err(Refusal::Busy);
+        }
         let made = guard
             .command
             .and_then(|command| Change::of_command(&self.document, command));
-        if made.is_some() {
-            let confirmation = Confirmation {
-                change: made,
-                ..Confirmation::default()
-            };
-            self.outputs.push_back(Output::Done(ticket, confirmation));
+        if let Some(id) = made {
+            self.await_change(ticket, id);
             return Ok(());
-        }
-        if self.pending.is_full() {
-            return Err(Refusal::Busy);
         }
         let cx = edits::Context {
             site: self.presence.identity,
             keys: self.keys.as_ref(),
             seed: self.random.bits(),
         };
-        let mut effect = edits::effect(edit, &self.document, &self.view(), &cx)?;
+        let effect = edits::effect(edit, &self.document, &self.view(), &cx)?;
         let fields = self.stamp(effect.changes)?;
         guard.check_revision(&fields, &self.document)?;
         guard.check_side_effects(effect.side_effects)?;
@@ -69,20 +67,17 @@ impl Site {
         self.publish(&written);
         self.conflicts.handle_edit(&fields, self.now);
         let needs_disk = is_saved && fields.iter().any(|(key, _)| self.is_lasting(key));
-        if let Some(journal) = self.journal.as_mut().filter(|_| needs_disk) {
-            journal.retry();
-        }
-        effect.targets.remove(&self.process);
         let made = Made {
             ticket,
             fields,
+            keys: written.into_iter().map(|(key, _)| key).collect(),
             targets: effect.targets,
             overwritten,
             needs_disk,
             yields: is_saved && guard.revision.is_some(),
             confirmation,
         };
-        self.pending.push(made, self.now);
+        self.await_edit(made);
         Ok(())
     }
 
@@ -130,6 +125,42 @@ impl Site {
             self.take_back(edit.overwritten, has_spread);
             self.outputs.push_back(Output::Unstored(edit.ticket));
         }
+    }
+
+    fn await_edit(&mut self, mut made: Made) {
+        if let Some(journal) = self.journal.as_mut().filter(|_| made.needs_disk) {
+            journal.retry();
+        }
+        made.targets.remove(&self.process);
+        self.pending.push(made, self.now);
+    }
+
+    /// Waits for the change that a repeated command has made before. It is never taken back here, because its author may have confirmed it.
+    fn await_change(&mut self, ticket: u64, id: ChangeId) {
+        let change = Change::read(&self.document, id);
+        let mut keys = Vec::from_iter(change.iter().flat_map(Change::keys).cloned());
+        let needs_disk = change.is_none() || keys.iter().any(|key| self.is_lasting(key));
+        let concerns_speakers = keys.iter().any(|key| key.table == SPEAKERS);
+        let targets = self
+            .neighbours()
+            .filter(|node| concerns_speakers && node.presence.speaker.is_some());
+        let targets = targets.map(|node| node.process).collect();
+        let row = id.to_string();
+        keys.extend(self.document.row(HISTORY, &row).map(|(key, _)| key.clone()));
+        self.await_edit(Made {
+            ticket,
+            fields: Vec::new(),
+            keys,
+            targets,
+            overwritten: Vec::new(),
+            needs_disk,
+            yields: false,
+            confirmation: Confirmation {
+                change: Some(id),
+                has_replaced: change.is_some_and(|change| change.has_replaced()),
+                ..Confirmation::default()
+            },
+        });
     }
 
     /// Takes back a refused edit. One that no other node has is erased, so that it overrules nobody's edit beyond a partition.

@@ -64,8 +64,13 @@ impl Change {
     }
 
     /// The id of the change that the command with this number has made, at any node.
-    pub(super) fn of_command(document: &Document, command: u64) -> Option<ChangeId> {
+    pub fn of_command(document: &Document, command: u64) -> Option<ChangeId> {
         ids(document).find(|id| id.0 as u32 == hash(&command) as u32)
+    }
+
+    /// The id of the change that the command with this number has taken back, at any node.
+    pub fn undone_by(document: &Document, command: u64) -> Option<ChangeId> {
+        Change::read(document, Change::of_command(document, command)?)?.undoes
     }
 
     /// A number that stands for the changes so far. It is the same on all nodes that have them.
@@ -176,7 +181,7 @@ impl Change {
         })
     }
 
-    fn read(document: &Document, id: ChangeId) -> Option<Change> {
+    pub(super) fn read(document: &Document, id: ChangeId) -> Option<Change> {
         let text = long_text::read(document, HISTORY, &id.to_string())?;
         postcard::from_bytes(&BASE64_STANDARD.decode(text).ok()?).ok()
     }

@@ -49,6 +49,8 @@ pub(super) struct Made {
     pub(super) ticket: u64,
     /// Its fields, except those that a later edit of this node has replaced.
     pub(super) fields: Vec<(Key, Field)>,
+    /// The fields that a disk must have for it to count as stored.
+    pub(super) keys: Vec<Key>,
     /// The neighbours that it concerns.
     pub(super) targets: BTreeSet<NodeId>,
     /// All fields that it has written, including its entry in the history.
@@ -290,8 +292,7 @@ impl Waiting {
         // A node that has just started may not have heard the others yet.
         progress.is_shared |=
             !progress.holders.is_empty() || copies.is_settled && copies.neighbours.is_empty();
-        let has_it =
-            |journal: &Journal| edit.overwritten.iter().all(|field| journal.has(&field.key));
+        let has_it = |journal: &Journal| edit.keys.iter().all(|key| journal.has(key));
         progress.is_stored |= copies.journal.is_some_and(has_it);
         let is_writing =
             |journal: &Journal| journal.storage() == Storage::Pending && !has_it(journal);

@@ -2,6 +2,7 @@
 //!
 //! Each edit becomes an edit of the site, which confirms it and detects repeated requests.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -182,9 +183,13 @@ impl TimetableService {
             edit,
             guard,
         } = request;
+        let removed = match &*edit {
+            Edit::RemoveRules(ids) => BTreeSet::from_iter(ids).len(),
+            _ => 0,
+        };
+        let now = cx.now();
         match self.site_edit_for(*edit, guard, cx) {
             Ok((edit, edited)) => {
-                let now = cx.now();
                 let request = EditSite {
                     number,
                     edit,
@@ -193,7 +198,14 @@ impl TimetableService {
                 self.edits
                     .apply(cx.site, request, Arc::new(edited), reply, now);
             }
-            Err(error) => reply.refuse(error),
+            Err(error) => {
+                let edited = Arc::new(Edited {
+                    removed,
+                    ..Edited::default()
+                });
+                self.edits
+                    .refuse_unless_made(cx.site, (number, edited), error, reply, now);
+            }
         }
         self.read_table(cx.site);
     }

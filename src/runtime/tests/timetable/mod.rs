@@ -6,8 +6,9 @@ mod laps;
 use jiff::tz::TimeZone;
 
 use super::{Id, World, flags, looped};
+use crate::features::site::request::UndoChange;
 use crate::features::timetable::request::{EditTimetable, GetTimetable};
-use lanradio_timetable::{Action, Edit, Rule};
+use lanradio_timetable::{Action, Edit, Rule, SpecialDay};
 use lanradio_wire::command::Change;
 
 /// A rule for music as it is typed.
@@ -85,4 +86,48 @@ fn music_replaces_a_paused_queue_once_and_pauses_at_the_end_of_its_span() {
 
     world.run(20.0);
     assert_eq!(world.queue(bar)["paused"], true);
+}
+
+#[test]
+fn removal_and_undo_that_are_repeated_through_another_node_succeed_and_act_once() {
+    let mut world = World::with(&[]);
+    let nodes = ["hall", "bar"].map(|name| world.listen(name, &flags()));
+    world.run(3.0);
+    let rule = Rule::new("08:00".parse().unwrap(), Action::Volume(50));
+    add_rules(&mut world, nodes[0], vec![rule]);
+    let id = first_rule(&mut world, nodes[0]).id;
+    let request = |number, edit: &Edit| EditTimetable {
+        number,
+        edit: Box::new(edit.clone()),
+        guard: Default::default(),
+    };
+    let day = SpecialDay {
+        days: "wed".parse().unwrap(),
+        day_type: "short".parse().unwrap(),
+        label: String::new(),
+    };
+    let days = day.days;
+    let assign = Edit::AssignDays(vec![day]);
+    world.ask(nodes[0], request(1, &assign)).unwrap();
+    for (number, edit) in [
+        (2, Edit::UnassignDays(days)),
+        (3, Edit::RemoveRules(vec![id])),
+    ] {
+        let [first, again] = nodes.map(|node| {
+            let done = world.ask(node, request(number, &edit)).unwrap();
+            (done.confirmation, done.edited.removed)
+        });
+        assert_eq!(first, again, "{edit:?}");
+        assert!(world.ask(nodes[1], request(number + 10, &edit)).is_err());
+    }
+    let [first, again] = nodes.map(|node| {
+        let undo = UndoChange {
+            number: 4,
+            change: None,
+        };
+        world.ask(node, undo).unwrap().undone
+    });
+    assert_eq!(first, again);
+    let (table, _) = world.ask(nodes[1], GetTimetable).unwrap();
+    assert_eq!((table.rules.len(), table.assignments.len()), (1, 0));
 }

@@ -3,6 +3,7 @@
 use lanradio_core::site::SavedEdit::*;
 use lanradio_core::site::{Change, Edit, Guard, GuestMode, Radio, Refusal};
 
+use super::disk::Health;
 use super::world::{SECOND, World};
 
 const ASKING: Guard = Guard {
@@ -185,4 +186,38 @@ fn command_that_is_repeated_through_another_node_makes_one_change() {
     });
     assert_eq!(changes[0], changes[1]);
     assert_eq!(world.site(1).saved().playlists[0].songs, [1]);
+}
+
+#[test]
+fn repeated_command_is_confirmed_only_once_a_disk_has_its_change() {
+    for do_disks_recover in [true, false] {
+        let mut world = World::of(&["bar", "hall"]);
+        let guard = Guard {
+            command: Some(7),
+            ..Guard::default()
+        };
+        let add = || Edit::Saved(AddToPlaylist("mix".into(), vec![1]));
+        let set_disks = |world: &mut World, health| {
+            for host in &mut world.hosts {
+                host.disk.health = health;
+            }
+        };
+        set_disks(&mut world, Health::Hanging);
+        submit(&mut world, 0, add(), guard).unwrap();
+        world.run(SECOND / 10);
+        world.cut_power(0);
+        let ticket = submit(&mut world, 1, add(), guard).unwrap();
+        world.run(2 * SECOND);
+        assert!(!world.done.contains_key(&ticket));
+        if do_disks_recover {
+            set_disks(&mut world, Health::Good);
+            world.input(1, |_, _| ());
+            world.wait(2 * SECOND, |world| world.done.contains_key(&ticket));
+            assert!(world.done[&ticket].is_stored);
+            world.reboot(&[1]);
+        } else {
+            world.wait(2 * SECOND, |world| world.unstored.contains(&ticket));
+        }
+        assert_eq!(world.site(1).saved().playlists[0].songs, [1]);
+    }
 }
