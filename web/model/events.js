@@ -5,6 +5,7 @@
 
 import { now } from './browser.js';
 import { commands, settle } from './commands.js';
+import { handleQueueChange } from './listening.js';
 import { call, findNode, Refusal, searches, urlOf } from './node.js';
 import { get } from './requests.js';
 import { readRole } from './session.js';
@@ -29,12 +30,12 @@ let polled = '';
 /** Two more than are listed, so that the last listed song can be moved down. */
 const around = () => state.listed + 2;
 
-/** Opens the event stream again. A hidden page has none, because a browser's pages share a few connections to each node. */
+/** Opens the event stream again. A hidden page has none unless it plays, because a browser's pages share a few connections to each node. */
 export async function connect() {
   const attempt = ++attempts;
   stream?.close();
   heardAt = now();
-  if (document.hidden) return;
+  if (document.hidden && !state.listening) return;
   try {
     await readRole();
     // The silence makes the page ask again, so it opens once the staff have admitted its network.
@@ -51,7 +52,10 @@ function open(url) {
   const source = new EventSource(url);
   /** @type {{ [R in 'queue' | 'rooms' | 'site']: (data: ResponseOf<R>) => void } & { alive: () => void }} */
   const handlers = {
-    queue: queue => update({ queue: received(queue) }),
+    queue: queue => {
+      handleQueueChange();
+      update({ queue: received(queue) });
+    },
     rooms: ({ rooms }) => update({ peers: rooms }),
     site: handleSite,
     alive: () => {},

@@ -15,11 +15,26 @@ import { notify, state, update } from './store.js';
 const aheadMs = () => (document.hidden ? 8000 : 400);
 
 const REFUSED_MS = 1000;
-/** Whether the node has reported that its station has no sound to ask for. A hidden page gets no reports. */
+/** Whether the node has reported that its station has no sound to ask for. A hidden page would not notice that reports have stopped. */
 const isOffAir = () => !document.hidden && !state.site.stations.some(station => station.is_here && station.on_air);
 
 /** @type {Session | null} */
 let session = null;
+/** Ends the pause between two requests for sound. @type {(value?: unknown) => void} */
+let wake = () => {};
+let changedAt = 0;
+
+/**
+ * Pauses are cut short just after a change of the queue, because the node holds back the event of a further one for a moment.
+ * @param {number} usualMs
+ */
+const pauseBriefly = usualMs => sleep(now() - changedAt < 300 ? 20 : usualMs);
+
+/** A skip replaces sound that is about to be heard, so there is no time to wait for the next poll. */
+export function handleQueueChange() {
+  changedAt = now();
+  wake();
+}
 
 /** Call this within a tap, or the browser may not allow sound. */
 export function toggleListening() {
@@ -52,18 +67,18 @@ export async function startListening() {
   repeat(
     own,
     () => readTime(own, decoder),
-    () => ((own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000),
+    () => sleep((own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000),
   );
   // Live sound is never far ahead.
   repeat(
     own,
     () => own.player && fetchSound(own.player),
-    () => ((own.player?.packets.size ?? 0) < 50 ? 50 : 250),
+    () => new Promise(resolve => pauseBriefly((own.player?.packets.size ?? 0) < 50 ? 50 : 250).then((wake = resolve))),
   );
   repeat(
     own,
     () => own.player?.schedule(aheadMs(), state.earlierMs),
-    () => 40,
+    () => pauseBriefly(40),
   );
 }
 
@@ -94,17 +109,17 @@ async function loadDecoder() {
  * Repeats `work` for as long as the session lasts. The player has ten seconds of packets, which is enough to find another node.
  * @param {Session} own
  * @param {() => unknown} work
- * @param {() => number} pauseMs
+ * @param {() => Promise<unknown>} pause
  */
-async function repeat(own, work, pauseMs) {
+async function repeat(own, work, pause) {
   while (session === own) {
     try {
       await work();
     } catch (error) {
-      // A hidden page has no event stream that would notice the loss.
+      // A hidden page does not watch its event stream for the loss.
       await (error instanceof Refusal ? awaitMusic(own) : findNode());
     }
-    await sleep(pauseMs());
+    await pause();
   }
 }
 
