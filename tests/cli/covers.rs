@@ -276,3 +276,49 @@ fn site_event_has_the_album_and_the_cover_of_another_station() {
     let unknown = format!("/api/v1/stations/Caf%C3%A9/songs/{:032}/cover", 1);
     assert_eq!(fetch(at, &unknown, "").0, 404);
 }
+
+/// The width and the height in a JPEG's header.
+fn dimensions(jpeg: &[u8]) -> [u16; 2] {
+    let frame = jpeg.windows(2).position(|marker| marker == [0xFF, 0xC0]);
+    [7, 5].map(|at| u16::from_be_bytes(jpeg[frame.unwrap() + at..][..2].try_into().unwrap()))
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_route_scales_a_cover_and_refuses_a_damaged_one() {
+    let studio = studio_with(&[]);
+    let draw = "-v error -f lavfi -i testsrc=s=400x300 -frames:v 1 whole.jpg";
+    run(studio.program("ffmpeg").args(draw.split(' ')));
+    let whole = fs::read(studio.path("whole.jpg")).unwrap();
+    let damaged = &whole[..whole.len() / 2];
+    let (_nodes, paths) = library_with(&studio, &whole, damaged);
+    let at = api(&studio);
+    let everything = Some(&br#"{"folder": ""}"#[..]);
+    assert_eq!(request(at, "/api/v1/enqueue", everything).0, 200);
+    let queued = songs_with_covers(at);
+    let queued = [0, 1].map(|song| queued[song]["cover"].as_str().unwrap().to_owned());
+    // A room on another station forwards the request.
+    let elsewhere = studio.listener("listen --output null --events - --station terrace");
+    let page = elsewhere.page();
+    let other = page.trim_start_matches("http://").trim_end_matches('/');
+    let other: SocketAddr = other.parse().unwrap();
+    let forwarded = queued
+        .each_ref()
+        .map(|path| path.replace("/songs/", "/stations/-/songs/"));
+    wait_until("the other room to know the station", || {
+        fetch(other, &forwarded[0], "").0 == 200
+    });
+    for (at, [good, bad]) in [(at, paths), (at, queued), (other, forwarded)] {
+        let small = format!("{good}?size=100");
+        let (status, version, body) = fetch(at, &small, "");
+        assert_eq!((status, dimensions(&body)), (200, [100, 75]), "{good}");
+        assert_eq!(fetch(at, &small, &version).0, 304, "{good}");
+        assert_eq!(fetch(at, &format!("{bad}?size=100"), "").0, 404, "{bad}");
+        assert!(fetch(at, &good, "").2 == whole && fetch(at, &bad, "").2 == damaged);
+        for size in ["0", "1025", "large"] {
+            let (status, _, body) = fetch(at, &format!("{good}?size={size}"), "");
+            let error: Value = serde_json::from_slice(&body).unwrap();
+            assert_eq!((status, &error["code"]), (400, &"invalid_request".into()));
+        }
+    }
+}

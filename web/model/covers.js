@@ -10,13 +10,12 @@ import { showsOwnStation } from './stations.js';
 
 const MOST_LOADING = 3;
 const MOST_CACHED = 300;
-const MOST_CACHED_BYTES = 96 << 20;
 /** How long a picture may make no progress. The node may wait a minute for memory, and then fetch the picture from another node. */
 const TIMEOUT_MS = 120000;
 /** A picture that comes into view after this time is checked for changes. */
 const FRESH_MS = 60000;
 
-/** @typedef {{ url: string, etag: string | null, bytes: number, checkedAt: number }} Picture `url` is empty if there is none. */
+/** @typedef {{ url: string, etag: string | null, checkedAt: number }} Picture `url` is empty if there is none. */
 
 /** The picture for each path, oldest first. @type {Map<string, Picture>} */
 const cache = new Map();
@@ -64,7 +63,7 @@ async function load(path) {
     if (!known || performance.now() - known.checkedAt > FRESH_MS) keep(path, await fetchPicture(path, known));
   } catch (error) {
     // After any other failure, the picture is requested again when it next scrolls into view.
-    if (error instanceof Refusal && error.status === 404) keep(path, known ?? { url: '', etag: null, bytes: 0 });
+    if (error instanceof Refusal && error.status === 404) keep(path, known ?? { url: '', etag: null });
   }
   wanted.get(path)?.forEach(deliver => deliver(cachedCover(path) ?? ''));
   wanted.delete(path);
@@ -83,7 +82,7 @@ async function fetchPicture(path, known) {
   const blob = await response.blob();
   if (etag && etag === known?.etag) return known;
   if (known) URL.revokeObjectURL(known.url);
-  return { url: URL.createObjectURL(blob), etag, bytes: blob.size };
+  return { url: URL.createObjectURL(blob), etag };
 }
 
 /**
@@ -94,11 +93,9 @@ async function fetchPicture(path, known) {
 function keep(path, picture) {
   cache.delete(path);
   cache.set(path, { ...picture, checkedAt: performance.now() });
-  let bytes = [...cache.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   for (const [oldest, dropped] of cache) {
-    if (cache.size <= MOST_CACHED && bytes <= MOST_CACHED_BYTES) break;
+    if (cache.size <= MOST_CACHED) break;
     cache.delete(oldest);
     URL.revokeObjectURL(dropped.url);
-    bytes -= dropped.bytes;
   }
 }

@@ -49,7 +49,7 @@ export function AlbumView({ name: id }) {
       choice: { album: id },
       name: album.title,
       details,
-      art: cover('album', album.title, album.cover),
+      art: cover('album', album.title, album.cover, 400),
       isAvailable: album.available,
     }),
     html`<ol class="songs tracks">${songs.map(track)}</ol>`,

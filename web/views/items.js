@@ -86,7 +86,7 @@ export const albumGrid = albums =>
   html`<ul class="albums">${albums.map(
     album => html`<li key=${album.id} class=${album.available ? '' : 'unavailable'}>
       <a href=${linkTo('library', 'albums', album.id)}>
-        ${cover('album', album.title, album.cover)}${words(album.title, dotted(!album.available && t('Unavailable'), album.artist))}
+        ${cover('album', album.title, album.cover, 400)}${words(album.title, dotted(!album.available && t('Unavailable'), album.artist))}
       </a>
     </li>`,
   )}</ul>`;

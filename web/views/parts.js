@@ -121,8 +121,9 @@ function Cover({ path, name, kind }) {
  * @param {Icon} kind
  * @param {string} name
  * @param {string | null} [path]
+ * @param {number} [size] The pixels to load. The default is enough for a row.
  */
-export const cover = (kind, name, path) => html`<${Cover} kind=${kind} name=${name} path=${path} />`;
+export const cover = (kind, name, path, size = 160) => html`<${Cover} kind=${kind} name=${name} path=${path && `${path}?size=${size}`} />`;
 
 /**
  * A title over a line of details.

@@ -32,8 +32,11 @@ import { VolumeSlider } from './volume.js';
 /** Arrow keys change the position many times in a row. It is sent once they have paused for this long. */
 const SEEK_DELAY_MS = 250;
 
-/** @param {Queue} queue */
-function describe(queue) {
+/**
+ * @param {Queue} queue
+ * @param {number} [coverSize]
+ */
+function describe(queue, coverSize) {
   const song = playingOf(queue);
   const idle = queue.at === EMPTY_QUEUE.at ? [t('Loading…'), ''] : [t('Nothing is playing'), isStaff() ? 'Pick from the library.' : ''];
   const status = queue.starting ? t('Loading…') : queue.paused && !isStaff() && t('Paused');
@@ -44,7 +47,7 @@ function describe(queue) {
     title,
     details,
     rooms: station && stationLabel(station.name, expected('site')),
-    art: cover(song?.duration_ms ? 'song' : 'radio', song ? (song.album ?? title) : '', coverOf(song)),
+    art: cover(song?.duration_ms ? 'song' : 'radio', song ? (song.album ?? title) : '', coverOf(song), coverSize),
   };
 }
 
@@ -148,7 +151,7 @@ function stationVolume() {
 
 /** @param {Queue} queue */
 export function nowPlaying(queue) {
-  const { title, details, rooms, art } = describe(queue);
+  const { title, details, rooms, art } = describe(queue, 800);
   const repeatLabel = { off: 'Repeat is off', all: 'Repeat all', one: 'Repeat one' }[queue.repeat];
   return html`<section id="now" class="card" aria-label=${t('Now playing')}>
     ${rooms && html`<p class="where">${icon('room')}<span>${rooms}</span></p>`}

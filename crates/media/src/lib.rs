@@ -1,7 +1,7 @@
 //! Audio decoding, tags, Opus coding and track storage, without sockets, threads or clocks.
 //!
 //! [`source`] decodes a file or pipe to 48 kHz stereo: `readers` split it into packets, `decoder` turns those into samples, and [`tags`]
-//! reads the titles and the artwork ([`picture`]). Files are read only through `Source::open` or a reader that the caller supplies.
+//! reads the titles and the artwork ([`picture`]), which [`thumbnail`] scales. Files are read only through `Source::open` or a reader that the caller supplies.
 //!
 //! [`track_encoder`] encodes a source as Opus packets, with the settings in [`opus`] that every node shares. [`frame_store`] stores them
 //! ([`track`]), along with tracks copied from other nodes ([`copied_track`]) and their `artwork`.
@@ -29,6 +29,7 @@ pub mod source_error;
 #[doc(hidden)]
 pub mod summary;
 pub mod tags;
+pub mod thumbnail;
 #[doc(hidden)]
 pub mod tone;
 pub mod track;

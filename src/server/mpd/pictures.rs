@@ -156,5 +156,5 @@ async fn of_entry(link: &Link, entry: TrackId) -> Option<Loaded> {
 
 async fn of_library(link: &Link, song: SongId) -> Option<Loaded> {
     let found = timeout(artwork::TIMEOUT, artwork::find(&link.station.library, song));
-    found.await.ok()??.load().await.ok()?
+    found.await.ok()??.load(None).await.ok()?
 }

@@ -3,9 +3,10 @@
 //! A song may get other artwork and keep its address. A browser therefore asks again after a minute, and gets 304 if nothing has changed.
 
 use axum::body::Bytes;
-use axum::extract::Path;
+use axum::extract::{Path, Query};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
 use tokio::time::error::Elapsed;
 
 use super::{LocalLibrary, NO_SONG};
@@ -13,24 +14,40 @@ use crate::api::code::ErrorCode;
 use crate::api::http::response::{content, refused};
 use crate::features::library::service::SiteLibrary;
 use crate::features::library::service::artwork::{self, Loaded};
+use crate::features::library::service::thumbnails::Size;
 use lanradio_catalog::SongId;
 
 const CACHE_CONTROL: &str = "max-age=60";
+
+/// The query of a request for artwork.
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct ArtworkQuery {
+    /// Scales the picture down to fit a square of this many pixels, from 1 to 1,024. By default, the picture is sent as it is.
+    #[cfg_attr(test, schemars(with = "Option<u32>", range(min = 1, max = 1024)))]
+    pub(crate) size: Option<Size>,
+}
 
 /// `GET /api/v1/library/songs/{id}/cover`.
 pub(super) async fn get(
     LocalLibrary(library): LocalLibrary,
     Path(id): Path<String>,
+    Query(query): Query<ArtworkQuery>,
     request: HeaderMap,
 ) -> Response {
     match id.parse() {
-        Ok(song) => of_song(&library, song, &request).await,
+        Ok(song) => of_song(&library, song, query.size, &request).await,
         Err(_) => refused(ErrorCode::NotInLibrary, NO_SONG),
     }
 }
 
 /// Responds with the artwork of a song of the library.
-pub(crate) async fn of_song(library: &SiteLibrary, song: SongId, request: &HeaderMap) -> Response {
+pub(crate) async fn of_song(
+    library: &SiteLibrary,
+    song: SongId,
+    size: Option<Size>,
+    request: &HeaderMap,
+) -> Response {
     let respond = async {
         let found = tokio::time::timeout(artwork::TIMEOUT, artwork::find(library, song));
         let Some(found) = found.await? else {
@@ -40,11 +57,15 @@ pub(crate) async fn of_song(library: &SiteLibrary, song: SongId, request: &Heade
         if let Some(response) = not_modified(version, request) {
             return Ok(Some(response));
         }
-        let picture = found.load().await?;
+        let picture = found.load(size).await?;
         Ok::<_, Elapsed>(picture.map(|picture| of_picture(picture, Some(version), request)))
     };
     match respond.await {
         Ok(Some(response)) => response,
+        Ok(None) if size.is_some() => refused(
+            ErrorCode::NoArtwork,
+            "this song has no artwork that can be scaled, or its computer or disk is away",
+        ),
         Ok(None) => refused(
             ErrorCode::NoArtwork,
             "this song has no artwork, or its computer or disk is away",

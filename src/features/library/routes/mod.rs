@@ -129,6 +129,7 @@ pub(crate) fn describe(api: &mut Description) {
         .json::<Song>();
     api.get("/api/v1/library/songs/{id}/cover", "A song's artwork")
         .segment::<ShortId>("id", "The song's id in the library.")
+        .query::<artwork::ArtworkQuery>()
         .content(&["image/jpeg", "image/png", "image/webp"])
         .revalidated();
     api.get("/api/v1/library/albums", "The albums, by artist and title")

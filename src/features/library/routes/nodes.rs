@@ -19,6 +19,7 @@ use crate::api::http::body;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, JSON, content, json, refused};
 use crate::api::request::Done;
+use crate::features::library::service::thumbnails::Size;
 use crate::features::library::service::{SiteLibrary, artwork, finding, lasting, serving};
 use lanradio_catalog::{FolderIndexId, SongId};
 
@@ -32,6 +33,7 @@ struct ForMember(SiteLibrary);
 struct ArtworkLimit {
     /// The largest picture that the node accepts.
     max_bytes: usize,
+    size: Option<Size>,
 }
 
 /// The query of a request for a survey.
@@ -142,7 +144,7 @@ async fn artwork(
     Path(id): Path<SongId>,
     Query(limit): Query<ArtworkLimit>,
 ) -> Response {
-    let load = artwork::load_for_node(&library, id, limit.max_bytes);
+    let load = artwork::load_for_node(&library, id, limit.max_bytes, limit.size);
     let loaded = tokio::time::timeout(artwork::TIMEOUT, load)
         .await
         .ok()

@@ -12,6 +12,7 @@ use tokio::time::timeout;
 
 use super::client::Holder;
 use super::holders::{DISK_TIMEOUT, Offering, offering};
+use super::thumbnails::{self, SCALER, Size};
 use super::{SiteLibrary, off_thread, serving};
 use lanradio_catalog::SongId;
 use lanradio_media::picture::{MAX_PICTURE_BYTES, Picture};
@@ -45,7 +46,7 @@ pub(crate) struct Found {
 #[derive(Debug)]
 pub(crate) struct Loaded {
     picture: Picture,
-    _memory: Option<SemaphorePermit<'static>>,
+    memory: Option<SemaphorePermit<'static>>,
 }
 
 /// Finds a song's artwork for a client.
@@ -60,12 +61,19 @@ pub(crate) async fn load_for_node(
     library: &SiteLibrary,
     song: SongId,
     max_bytes: usize,
+    size: Option<Size>,
 ) -> Option<io::Result<Loaded>> {
     let memory = reserve(&FOR_NODES, max_bytes).await?;
     let read = move |library: &SiteLibrary| {
         serving::artwork(library, song, max_bytes).map(|picture| Loaded::new(picture, memory))
     };
-    library.serve(read).await
+    Some(match library.serve(read).await? {
+        Ok(loaded) => {
+            let scaled = loaded.scaled(size).await;
+            scaled.ok_or_else(|| io::Error::other("the artwork is damaged, or too large to scale"))
+        }
+        Err(error) => Err(error),
+    })
 }
 
 /// Runs `fetch`, which gets artwork from another node for a client, once there is memory for it. `None` if that takes too long, or the
@@ -93,6 +101,7 @@ pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture
                     &mut offering.holder,
                     offering.file,
                     MAX_ARTWORK_BYTES,
+                    None,
                     ENCODER_TIMEOUT,
                 )
             })
@@ -103,25 +112,29 @@ pub(super) fn for_encoder(library: &SiteLibrary, song: SongId) -> Option<Picture
 }
 
 impl Found {
-    /// Reads the picture, as soon as the budget has room. A transfer from another node takes as long as it needs.
+    /// Reads the picture, as soon as the budget has room. A transfer from another node takes as long as it needs. With a `size`, the
+    /// computer that has the file scales it.
     ///
     /// # Errors
     /// If the budget has had no room, or this computer's disk has not answered, for [`TIMEOUT`].
-    pub(crate) async fn load(self) -> Result<Option<Loaded>, Elapsed> {
+    pub(crate) async fn load(self, size: Option<Size>) -> Result<Option<Loaded>, Elapsed> {
         let memory = timeout(TIMEOUT, reserve(&FOR_CLIENTS, MAX_PICTURE_BYTES)).await?;
         let Some((shared, memory)) = self.library.shared.clone().zip(memory) else {
             return Ok(None);
         };
         let is_local = self.holder.is_none();
         let deadline = if is_local { TIMEOUT } else { Duration::MAX };
-        let read = move || Some(Loaded::new(self.read()?, memory));
+        let read = move || Some(Loaded::new(self.read(size)?, memory));
         let loaded = timeout(deadline, off_thread(&shared.artwork_readers, read)).await?;
-        Ok(loaded.flatten())
+        match loaded.flatten() {
+            Some(loaded) if is_local => Ok(loaded.scaled(size).await),
+            loaded => Ok(loaded),
+        }
     }
 
-    fn read(self) -> Option<Picture> {
+    fn read(self, size: Option<Size>) -> Option<Picture> {
         match self.holder {
-            Some(mut holder) => fetch(&mut holder, self.song, MAX_PICTURE_BYTES, TIMEOUT),
+            Some(mut holder) => fetch(&mut holder, self.song, MAX_PICTURE_BYTES, size, TIMEOUT),
             None => serving::artwork(&self.library, self.song, MAX_PICTURE_BYTES).ok(),
         }
     }
@@ -133,10 +146,26 @@ impl Loaded {
         self.picture.media_type()
     }
 
+    /// The picture at `size`, or as it is without one. `None` if it is damaged, or too large to scale.
+    pub(crate) async fn scaled(self, size: Option<Size>) -> Option<Loaded> {
+        let Some(size) = size else {
+            return Some(self);
+        };
+        let scale = move || {
+            let picture = thumbnails::scale(&self.picture, size)?;
+            // The result is rarely the larger of the two.
+            let memory = self.memory.and_then(|mut memory| {
+                memory.split(picture.as_ref().len().min(memory.num_permits()))
+            });
+            Some(Loaded { picture, memory })
+        };
+        off_thread(&SCALER, scale).await?
+    }
+
     /// Returns the part of `reserved` that the picture does not need.
     fn new(picture: Picture, mut reserved: SemaphorePermit<'static>) -> Loaded {
         Loaded {
-            _memory: reserved.split(picture.as_ref().len()),
+            memory: reserved.split(picture.as_ref().len()),
             picture,
         }
     }
@@ -147,7 +176,7 @@ impl From<Picture> for Loaded {
     fn from(picture: Picture) -> Loaded {
         Loaded {
             picture,
-            _memory: None,
+            memory: None,
         }
     }
 }
@@ -189,9 +218,11 @@ fn fetch(
     holder: &mut Holder,
     song: SongId,
     max_bytes: usize,
+    size: Option<Size>,
     timeout: Duration,
 ) -> Option<Picture> {
-    let path = format!("songs/{song}/cover?max_bytes={max_bytes}");
+    let mut path = format!("songs/{song}/cover?max_bytes={max_bytes}");
+    path.extend(size.map(|size| format!("&{}", size.to_parameter())));
     Picture::from_vec(holder.get(&path, max_bytes, timeout).ok()?)
 }
 

@@ -24,6 +24,7 @@ pub(crate) mod memory;
 mod publisher;
 pub(crate) mod replica;
 pub(crate) mod serving;
+pub(crate) mod thumbnails;
 mod uploads;
 mod worker;
 mod writer;

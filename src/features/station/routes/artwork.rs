@@ -1,8 +1,7 @@
 //! Artwork of a song in the queue of this node's station, or of any station.
 
-use axum::extract::Path;
+use axum::extract::{Path, Query};
 use axum::http::HeaderMap;
-use axum::response::Response;
 use axum::routing::get;
 use axum::{Extension, Router};
 
@@ -14,9 +13,10 @@ use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 #[cfg(test)]
 use crate::api::schema::LongId;
-use crate::features::library::routes::artwork;
+use crate::features::library::routes::artwork::{self, ArtworkQuery};
 use crate::features::library::service::SiteLibrary;
-use crate::features::library::service::artwork::load_forwarded;
+use crate::features::library::service::artwork::{Loaded, load_forwarded};
+use crate::features::library::service::thumbnails::Size;
 use crate::features::site::report::now_playing::ARTWORK_AT;
 use crate::features::site::request::ForwardArtwork;
 use crate::features::site::routes::station_name;
@@ -45,6 +45,7 @@ pub(super) fn describe(api: &mut Description) {
     ] {
         api.get(path, summary)
             .segment::<LongId>("id", "The song's id in the queue.")
+            .query::<ArtworkQuery>()
             .content(&["image/jpeg", "image/png", "image/webp"])
             .revalidated();
     }
@@ -55,10 +56,11 @@ async fn artwork(
     client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     Path(song): Path<String>,
+    Query(query): Query<ArtworkQuery>,
     request: HeaderMap,
 ) -> HttpResult {
     let found = client.call(GetArtwork(song_id(&song)?)).await?;
-    Ok(respond(found, &library, &request).await)
+    respond(found, &library, query.size, &request).await
 }
 
 /// `GET /api/v1/stations/{station}/songs/{id}/cover`. This node may be in that station, so it looks in its own queue first.
@@ -66,15 +68,18 @@ async fn artwork_at(
     client: RouteClient,
     Extension(library): Extension<SiteLibrary>,
     Path((station, song)): Path<(String, String)>,
+    Query(query): Query<ArtworkQuery>,
     request: HeaderMap,
 ) -> HttpResult {
     let song = song_id(&song)?;
     if let Ok(found) = client.call(GetArtwork(song)).await {
-        return Ok(respond(found, &library, &request).await);
+        return respond(found, &library, query.size, &request).await;
     }
+    let mut path = artwork_path(song);
+    path.extend(query.size.map(|size| format!("?{}", size.to_parameter())));
     let forward = ForwardArtwork {
         station: station_name(station),
-        path: artwork_path(song),
+        path,
     };
     let picture = load_forwarded(client.call_for_transfer(forward)).await?;
     let picture = picture.ok_or(RequestError::NoArtwork(song))?;
@@ -86,9 +91,19 @@ fn song_id(text: &str) -> Result<TrackId, RequestError> {
     track_id(text).ok_or_else(|| RequestError::new(ErrorCode::NoArtwork, why))
 }
 
-async fn respond(found: ArtworkAt, library: &SiteLibrary, request: &HeaderMap) -> Response {
+async fn respond(
+    found: ArtworkAt,
+    library: &SiteLibrary,
+    size: Option<Size>,
+    request: &HeaderMap,
+) -> HttpResult {
     match found {
-        ArtworkAt::Here(picture) => artwork::of_picture(picture.into(), None, request),
-        ArtworkAt::Library(song) => artwork::of_song(library, song, request).await,
+        ArtworkAt::Here(picture) => {
+            let why = "this song's artwork is damaged, or too large to scale";
+            let scaled = Loaded::from(picture).scaled(size).await;
+            let scaled = scaled.ok_or_else(|| RequestError::new(ErrorCode::NoArtwork, why))?;
+            Ok(artwork::of_picture(scaled, None, request))
+        }
+        ArtworkAt::Library(song) => Ok(artwork::of_song(library, song, size, request).await),
     }
 }
