@@ -10,8 +10,7 @@ use lanradio::media::device_rate::DeviceRate;
 use lanradio::media::opus::FRAME_VALUES;
 use lanradio::output::device::callback::{DeviceHealth, fill};
 use lanradio::output::device::fader::Fader;
-use ringbuf::HeapRb;
-use ringbuf::traits::{Producer, Split};
+use lanradio::output::device::ring::ring;
 
 /// Samples in one stereo callback.
 const VALUES: usize = 2 * 512;
@@ -19,7 +18,7 @@ const VALUES: usize = 2 * 512;
 fn callback(criterion: &mut Criterion) {
     let health = DeviceHealth::default();
     let (mut fader, _) = Fader::new(48_000);
-    let (mut producer, mut consumer) = HeapRb::<f32>::new(4_096).split();
+    let (mut producer, mut consumer) = ring(2_048);
     let sound = [0.25f32; VALUES];
     let mut floats = [0.0f32; VALUES];
     let mut integers = [0i16; VALUES];

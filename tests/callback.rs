@@ -9,9 +9,10 @@ use std::sync::atomic::Ordering;
 use assert_no_alloc::{AllocDisabler, assert_no_alloc};
 use lanradio::output::device::callback::{DeviceHealth, TickSender, fill};
 use lanradio::output::device::fader::Fader;
+use lanradio::output::device::ring::ring;
 use lanradio::time::Instant;
 use ringbuf::HeapRb;
-use ringbuf::traits::{Producer, Split};
+use ringbuf::traits::Split;
 
 /// Aborts the process on any allocation or deallocation inside `assert_no_alloc`.
 #[global_allocator]
@@ -21,7 +22,7 @@ static ALLOCATOR: AllocDisabler = AllocDisabler;
 fn callback_allocates_nothing_whether_samples_are_there_or_not() {
     let health = DeviceHealth::default();
     let (mut fader, control) = Fader::new(48_000);
-    let (mut producer, mut consumer) = HeapRb::<f32>::new(8_192).split();
+    let (mut producer, mut consumer) = ring(4_096);
     let mut floats = vec![0.0f32; 2 * 1_365];
     let mut integers = vec![0i16; 6 * 512];
     let mut ticks = TickSender::new(HeapRb::new(2).split().0);

@@ -15,7 +15,6 @@ use lanradio::output::device::selection::Substitution;
 use lanradio::output::device::sound::DeviceChoice;
 use lanradio::output::device::stream::{self, Options};
 use lanradio::wire::FRAME;
-use ringbuf::traits::Producer;
 
 const GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 77, 77);
 const BATCH_FRAMES: u32 = 5;

@@ -49,6 +49,8 @@ pub(crate) struct LocalPlayback {
     memory: Option<RoomMemory>,
     /// The frames of the last hush that was passed to the output.
     hushed: Range<FrameIndex>,
+    /// The output has faded out at the first of these frames, so the others must not be heard.
+    is_taken_back: bool,
 }
 
 impl LocalPlayback {
@@ -74,6 +76,7 @@ impl LocalPlayback {
             lister: Lister::default(),
             memory,
             hushed: Range::default(),
+            is_taken_back: false,
         })
     }
 
@@ -93,6 +96,12 @@ impl Speaker for LocalPlayback {
     }
 
     fn play(&mut self, decision: &Decision, selector: &mut StationSelector, now: Instant) {
+        let decision = match *decision {
+            Decision::Play { index } if self.is_taken_back && self.hushed.contains(&index) => {
+                &Decision::Preroll { index }
+            }
+            _ => decision,
+        };
         if self.decoder.act(decision, selector, &mut self.output, now) {
             return;
         }
@@ -139,7 +148,7 @@ impl Speaker for LocalPlayback {
             && std::mem::replace(&mut self.hushed, player.hushed()) != self.hushed
             && let Some(at) = player.sounds_at(self.hushed.start)
         {
-            self.output.hush(at);
+            self.is_taken_back = self.output.take_back(at);
         }
         match selector.player() {
             Some(player) if player.is_resting() => self.output.pause(),

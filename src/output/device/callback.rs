@@ -1,27 +1,27 @@
 //! The audio callback, which runs on the sound device's thread.
 //!
-//! It pops samples, copies them (scaled by a [`Hush`] and the [`Fader`]), zeroes the rest of the buffer, and adds to an atomic counter. Its
+//! It pops samples, copies them (scaled by the [`Fader`]), zeroes the rest of the buffer, and adds to an atomic counter. Its
 //! own timing goes unfiltered into a ring buffer ([`TickSender`]), and is evaluated elsewhere.
 //!
 //! The callback never locks, allocates, logs or waits, because any delay here is audible. [`fill`] is a free function, so
 //! that it can be tested and measured without a device. Errors arrive on the same thread, up to a million times a second after a sound
 //! server dies; [`Trouble`] counts and throttles them.
 
-use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use cpal::{FromSample, Sample};
 use ringbuf::HeapProd;
-use ringbuf::traits::{Consumer, Producer};
+use ringbuf::traits::Producer;
 
 use super::clock::Tick;
 use super::fader::Fader;
+use super::ring::{MAX_READ_FRAMES, RingReader};
 use lanradio_sys::system;
 use lanradio_wire::time::Instant;
 
 /// The number of values copied from the ring at a time. They are interleaved stereo.
-const CHUNK: usize = 512;
+const CHUNK: usize = 2 * MAX_READ_FRAMES;
 /// After this many errors without a callback in between, each further error sleeps.
 const THROTTLE_AFTER: u32 = 20;
 /// After this many errors without a callback in between, the device counts as broken.
@@ -47,52 +47,6 @@ pub struct DeviceHealth {
     pub is_starved: AtomicBool,
     /// The device's latency has exceeded its budget.
     pub is_slow: AtomicBool,
-    /// The frames in the ring that are to be muted.
-    pub hush: Hush,
-}
-
-/// A range of frames in the ring that fade out instead of playing, since the writer cannot take them back. Frames are numbered from the
-/// first one ever written to the ring.
-#[derive(Debug, Default)]
-pub struct Hush {
-    from: AtomicU64,
-    until: AtomicU64,
-    /// The number of frames popped so far. Only the device's thread updates it.
-    popped: AtomicU64,
-    /// How many of the latest frames were hushed. Only the device's thread updates it.
-    faded: AtomicU64,
-}
-
-impl Hush {
-    /// The number of frames from full volume to silence: 20 ms at 48 kHz.
-    const FADE: f32 = 960.0;
-
-    /// Mutes `frames`. If the device has already taken some of them, the fade begins with the next one.
-    pub fn set(&self, frames: Range<u64>) {
-        self.from.store(frames.start, Ordering::Relaxed);
-        self.until.store(frames.end, Ordering::Release);
-    }
-
-    fn apply(&self, pairs: &mut [f32]) {
-        let first = self
-            .popped
-            .fetch_add(pairs.len() as u64 / 2, Ordering::Relaxed);
-        let until = self.until.load(Ordering::Acquire);
-        if first >= until {
-            self.faded.store(0, Ordering::Relaxed);
-            return;
-        }
-        let hushed = self.from.load(Ordering::Relaxed)..until;
-        for (pair, frame) in pairs.chunks_exact_mut(2).zip(first..) {
-            if hushed.contains(&frame) {
-                let faded = self.faded.fetch_add(1, Ordering::Relaxed);
-                let gain = (1.0 - faded as f32 / Hush::FADE).max(0.0);
-                for value in pair {
-                    *value *= gain;
-                }
-            }
-        }
-    }
 }
 
 /// Passes the timing of each callback to the device clock.
@@ -148,7 +102,7 @@ impl TickSender {
 ///
 /// A mono device gets the mean of both sides, and channels beyond the second get silence. Values beyond ±1 are clamped.
 pub fn fill<T: Sample + FromSample<f32>>(
-    ring: &mut impl Consumer<Item = f32>,
+    ring: &mut RingReader,
     fader: &mut Fader,
     out: &mut [T],
     channels: usize,
@@ -159,9 +113,8 @@ pub fn fill<T: Sample + FromSample<f32>>(
     let mut rest = out;
     loop {
         let wanted = (rest.len() / channels * 2).min(CHUNK);
-        let got = ring.pop_slice(&mut chunk[..wanted]);
+        let got = 2 * ring.pop_slice(&mut chunk[..wanted]);
         let pairs = &mut chunk[..got];
-        health.hush.apply(pairs);
         fader.apply(pairs);
         for value in pairs.iter_mut() {
             *value = value.clamp(-1.0, 1.0);
@@ -252,9 +205,6 @@ fn throttle() {
 
 #[cfg(test)]
 mod tests {
-    use ringbuf::HeapRb;
-    use ringbuf::traits::Split;
-
     use super::*;
 
     fn filled<T: Sample + FromSample<f32> + Copy>(
@@ -262,7 +212,7 @@ mod tests {
         frames: usize,
         channels: usize,
     ) -> (Vec<T>, u64) {
-        let (mut producer, mut consumer) = HeapRb::<f32>::new(4096).split();
+        let (mut producer, mut consumer) = crate::output::device::ring::ring(2_048);
         producer.push_slice(ring);
         let health = DeviceHealth::default();
         let mut out = vec![T::from_sample(0.7f32); frames * channels];

@@ -2,6 +2,7 @@
 //!
 //! Not all sound in the ring follows the volume in the same way. The writer therefore marks each frame at which its `Scaling` changes.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -47,7 +48,8 @@ pub struct FaderControl {
     /// The bits of an `f32`.
     volume: Arc<AtomicU32>,
     marks: HeapProd<(u64, Scaling)>,
-    scaling: Scaling,
+    /// The last mark; `None` if its frame may have been taken back.
+    scaling: Option<Scaling>,
 }
 
 impl FaderControl {
@@ -56,11 +58,16 @@ impl FaderControl {
         self.volume.store(volume.to_bits(), Ordering::Relaxed);
     }
 
-    /// Sets the scaling from the ring's frame with this number on.
+    /// Sets the scaling from the ring's frame with this number on, in place of any marks for later frames.
     pub(super) fn mark(&mut self, frame: u64, scaling: Scaling) {
-        if scaling != self.scaling && self.marks.try_push((frame, scaling)).is_ok() {
-            self.scaling = scaling;
+        if Some(scaling) != self.scaling && self.marks.try_push((frame, scaling)).is_ok() {
+            self.scaling = Some(scaling);
         }
+    }
+
+    /// Notes that frames have been taken back. The next mark replaces theirs.
+    pub(super) fn handle_rewind(&mut self) {
+        self.scaling = None;
     }
 }
 
@@ -68,6 +75,8 @@ impl FaderControl {
 pub struct Fader {
     volume: Arc<AtomicU32>,
     marks: HeapCons<(u64, Scaling)>,
+    /// The marks that have arrived, in the order of their frames. It never outgrows its first allocation.
+    pending: VecDeque<(u64, Scaling)>,
     scaling: Scaling,
     /// The number of the next frame.
     frame: u64,
@@ -86,11 +95,12 @@ impl Fader {
         let control = FaderControl {
             volume: volume.clone(),
             marks: producer,
-            scaling: Scaling::PLAIN,
+            scaling: Some(Scaling::PLAIN),
         };
         let fader = Fader {
             volume,
             marks,
+            pending: VecDeque::with_capacity(MAX_MARKS),
             scaling: Scaling::PLAIN,
             frame: 0,
             ramp_frames: rate_hz as f32 * FRAME.as_secs_f32(),
@@ -103,15 +113,16 @@ impl Fader {
 
     /// Scales the next stereo pairs of the ring.
     pub(super) fn apply(&mut self, mut pairs: &mut [f32]) {
+        self.receive_marks();
         while pairs.len() >= 2 {
             let mut frames = pairs.len() as u64 / 2;
-            while let Some(&(from, scaling)) = self.marks.first() {
+            while let Some(&(from, scaling)) = self.pending.front() {
                 if from > self.frame {
                     frames = frames.min(from - self.frame);
                     break;
                 }
                 self.scaling = scaling;
-                self.marks.skip(1);
+                self.pending.pop_front();
             }
             let (part, rest) = pairs.split_at_mut(2 * frames as usize);
             self.scale(part);
@@ -123,6 +134,16 @@ impl Fader {
     /// Notes that the ring has run empty.
     pub(super) fn handle_silence(&mut self) {
         self.gain = None;
+    }
+
+    fn receive_marks(&mut self) {
+        while self.pending.len() < MAX_MARKS
+            && let Some((frame, scaling)) = self.marks.try_pop()
+        {
+            let earlier = self.pending.partition_point(|(from, _)| *from < frame);
+            self.pending.truncate(earlier);
+            self.pending.push_back((frame, scaling));
+        }
     }
 
     fn scale(&mut self, pairs: &mut [f32]) {

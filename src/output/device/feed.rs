@@ -10,7 +10,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use ringbuf::traits::{Consumer, Observer, Producer};
+use ringbuf::traits::Consumer;
 
 use crate::output::device::clock::{DeviceClock, Learned};
 use crate::output::device::fader::Scaling;
@@ -26,6 +26,11 @@ use lanradio_wire::time::Instant;
 
 /// The number of values in a 5 ms fade.
 const FADE_VALUES: usize = FRAME_VALUES / 4;
+/// The fade of sound that is taken back ends this long before the next block. That leaves room for the resampler's delay, and for a
+/// change in the estimate of the device's clock.
+const FADE_MARGIN: Duration = DELAY.saturating_add(Duration::from_millis(1));
+/// The shortest such fade, for when the device has already taken its beginning.
+const MIN_FADE: Duration = Duration::from_millis(5);
 /// The chunk in which silence is pushed into the ring.
 const SILENCE: [f32; 960] = [0.0; 960];
 
@@ -77,8 +82,6 @@ pub(crate) struct DeviceFeed {
     rate: DeviceRate,
     clock: DeviceClock,
     servo: Servo,
-    /// The number of frames pushed into the ring so far.
-    written: u64,
     output_latency: Option<Duration>,
     /// The output latency that the playout buffer allows; `None` if there is no limit.
     pub(crate) budget: Option<Duration>,
@@ -101,7 +104,6 @@ impl DeviceFeed {
             rate: DeviceRate::new(feed.rate)?,
             clock: DeviceClock::new(feed.rate, learned).of_kind(feed.kind),
             servo: Servo::default(),
-            written: 0,
             output_latency: None,
             budget: None,
             scaling: Scaling::PLAIN,
@@ -160,13 +162,14 @@ impl DeviceFeed {
     /// How long after `at` the first sample of a block written now would leave, in µs; `None` until that is known. `missing` is the number
     /// of frames that the device has filled with silence.
     fn error_us(&self, at: Instant, missing: u64) -> Option<f64> {
-        let leaves_us = self.clock.leaves_us(self.written + missing)?;
+        let leaves_us = self.clock.leaves_us(self.feed.ring.written() + missing)?;
         Some(leaves_us + DELAY.as_nanos() as f64 / 1e3 - at.as_micros() as f64)
     }
 
     /// The duration of the sound in the ring.
     pub(crate) fn queued(&self) -> Duration {
-        let frames = (self.feed.ring.occupied_len() / 2) as u64;
+        let queued = self.feed.ring.queued();
+        let frames = queued.end - queued.start;
         Duration::from_micros(frames * 1_000_000 / u64::from(self.feed.rate))
     }
 
@@ -219,14 +222,15 @@ impl DeviceFeed {
                 };
                 // In continuous sound, the end of the last block is still in the resampler.
                 let pending = if fade_in { Duration::ZERO } else { DELAY };
-                let from = self.written + (pending * self.feed.rate).as_secs();
+                let from = self.feed.ring.written() + self.frames_in(pending);
                 self.feed.fader.mark(from, self.scaling);
                 self.push_silence(pad.saturating_sub(tail));
                 if fade_in {
                     self.rate.reset();
                     fade::fade_in_5ms(block);
                 }
-                self.written += push(&mut self.feed, self.rate.process(block, ppm));
+                // A full ring means that the device has stalled, which the supervisor detects by itself.
+                self.feed.ring.push_slice(self.rate.process(block, ppm));
                 self.save_tail(block);
             }
             Placement::Skip { fade_out: true } => drop(self.push_fading(block)),
@@ -234,19 +238,32 @@ impl DeviceFeed {
         }
     }
 
-    /// Fades out at `at`, if the sound for that instant is already in the ring. The caller must write silence from the second following
-    /// block on.
-    pub(crate) fn hush(&self, at: Instant) {
-        let health = &self.feed.health;
-        let ahead_us = self.error_us(at, health.missing.load(Ordering::Relaxed));
-        let frames = |us: f64| (us * f64::from(self.feed.rate) / 1e6) as u64;
-        let block_us = FRAME.as_micros() as f64;
-        if let Some(ahead_us) = ahead_us.filter(|us| *us > block_us / 2.0) {
-            let from = self.written + frames(DELAY.as_micros() as f64);
-            health
-                .hush
-                .set(from.saturating_sub(frames(ahead_us))..from + frames(2.0 * block_us));
-        }
+    /// Fades out the block that is queued for `at`, and takes back all later sound. The next block is placed exactly.
+    pub(crate) fn take_back(&mut self, at: Instant) {
+        let queued = self.feed.ring.queued();
+        let from = self.frame_at(at).max(queued.start);
+        let end = self.frame_at(at + FRAME - FADE_MARGIN);
+        let end = end.max(from + self.frames_in(MIN_FADE));
+        self.feed.ring.truncate(end);
+        self.feed.ring.ramp(from, 0.0);
+        self.feed.fader.handle_rewind();
+        self.rate.reset();
+        self.servo.handle_missing();
+    }
+
+    /// The number of the ring's frame that leaves the device at `at`; 0 while the device's clock is not known.
+    fn frame_at(&self, at: Instant) -> u64 {
+        let missing = self.feed.health.missing.load(Ordering::Relaxed);
+        let written = self.feed.ring.written();
+        let leaves_us = self.clock.leaves_us(written + missing);
+        leaves_us.map_or(0, |leaves_us| {
+            let later_s = (at.as_micros() as f64 - leaves_us) / 1e6;
+            written.saturating_add_signed((later_s * f64::from(self.feed.rate)) as i64)
+        })
+    }
+
+    fn frames_in(&self, duration: Duration) -> u64 {
+        (duration * self.feed.rate).as_secs()
     }
 
     /// Places the next block exactly, even if that takes a cut.
@@ -259,7 +276,7 @@ impl DeviceFeed {
         if self.has_run_dry() && self.servo.is_playing() {
             self.rate.reset();
         } else {
-            self.written += push(&mut self.feed, self.rate.flush());
+            self.feed.ring.push_slice(self.rate.flush());
         }
         self.servo.handle_pause();
     }
@@ -299,7 +316,9 @@ impl DeviceFeed {
         let samples = self.rate.process(&fading, 0.0);
         let frames = u64::from(self.feed.rate) * TAIL.as_millis() as u64 / 1_000;
         let values = 2 * frames as usize;
-        self.written += push(&mut self.feed, &samples[..values.min(samples.len())]);
+        self.feed
+            .ring
+            .push_slice(&samples[..values.min(samples.len())]);
         Duration::from_nanos(frames * 1_000_000_000 / u64::from(self.feed.rate))
     }
 
@@ -309,34 +328,25 @@ impl DeviceFeed {
         while values > 0 {
             let part = values.min(SILENCE.len());
             values -= part;
-            let pushed = push(&mut self.feed, &SILENCE[..part]);
-            self.written += pushed;
-            if 2 * (pushed as usize) < part {
+            if 2 * self.feed.ring.push_slice(&SILENCE[..part]) < part {
                 break;
             }
         }
     }
 }
 
-/// Pushes as many whole stereo pairs of `samples` as fit, and returns their number. A full ring means that the device has stalled, which
-/// the supervisor detects by itself.
-fn push(feed: &mut Feed, samples: &[f32]) -> u64 {
-    let fitting = samples.len().min(feed.ring.vacant_len());
-    let pushed = feed.ring.push_slice(&samples[..fitting - fitting % 2]);
-    (pushed / 2) as u64
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
+    use ringbuf::HeapRb;
     use ringbuf::traits::Split;
-    use ringbuf::{HeapCons, HeapRb};
 
     use super::*;
     use crate::output::device::callback::{DeviceHealth, TickSender, fill};
     use crate::output::device::clock::DeviceKind;
     use crate::output::device::fader::Fader;
+    use crate::output::device::ring::{RingReader, ring};
 
     const RATES: [u32; 3] = [44_100, 48_000, 96_000];
     /// At this volume and 48 kHz, a 5 ms fade changes by 0.003 per sample, whereas a cut jumps by the whole volume.
@@ -350,7 +360,7 @@ mod tests {
     /// A feed and the simulated device behind it, which records the left channel of its output.
     struct Device {
         feed: DeviceFeed,
-        ring: HeapCons<f32>,
+        ring: RingReader,
         ticks: TickSender,
         fader: Fader,
         health: Arc<DeviceHealth>,
@@ -365,7 +375,7 @@ mod tests {
 
     impl Device {
         fn new(rate: u32) -> Device {
-            let (producer, ring) = HeapRb::new(2 * rate as usize).split();
+            let (producer, ring) = ring(rate as usize);
             let (tick_ring, ticks) = HeapRb::new(256).split();
             let health = Arc::new(DeviceHealth::default());
             let (fader, control) = Fader::new(rate);
@@ -713,29 +723,92 @@ mod tests {
         assert!(!device.is_loud(0) && device.feed.in_step().is_none());
     }
 
+    /// A device that has taken the first 260 ms of 25 blocks, and the instant of the first block.
+    fn filled_device(rate: u32) -> (Device, Instant) {
+        let mut device = Device::new(rate);
+        let first = device.due;
+        device.write(25, 0);
+        device.take(320);
+        (device, first)
+    }
+
     #[test]
-    fn buffered_sound_fades_out_at_the_given_time_or_at_once_if_it_has_passed() {
-        for (back_ms, silent_ms) in [(150, 430), (500, 340)] {
-            let mut device = Device::new(48_000);
-            device.write(25, 0);
-            device.take(320);
-            device
-                .feed
-                .hush(device.due - Duration::from_millis(back_ms));
-            for _ in 0..5 {
-                device.write_block(&mut [0.0; FRAME_VALUES], 0);
+    fn queued_sound_fades_out_at_the_given_time_or_at_once_if_it_has_passed() {
+        for rate in RATES {
+            for (block, silent_ms) in [(24, 558), (17, 418), (13, 338), (12, 325), (0, 325)] {
+                let (mut device, first) = filled_device(rate);
+                device.feed.take_back(first + FRAME * block);
+                device.feed.interrupt();
+                device.feed.pause();
+                device.take(400);
+                let last = device.played.iter().rposition(|x| x.abs() > 1e-4).unwrap();
+                let last_ms = last * 1_000 / rate as usize;
+                assert!(last_ms.abs_diff(silent_ms) <= 1, "{rate} Hz: {last_ms}");
+                device.assert_smooth(0);
+                assert!(!device.feed.take_underrun());
             }
-            device.take(300);
-            let last = device.played.iter().rposition(|x| x.abs() > 1e-4).unwrap();
-            assert!((last / 48).abs_diff(silent_ms) <= 1, "{last}");
-            assert!(
-                device
-                    .played
-                    .windows(2)
-                    .all(|two| (two[1] - two[0]).abs() < SMOOTH)
-            );
-            device.play(10);
-            assert!(device.played.last() > Some(&0.4), "the next song is heard");
+        }
+    }
+
+    #[test]
+    fn block_right_after_the_fade_is_played_even_if_it_is_written_at_the_last_moment() {
+        for rate in RATES {
+            let (mut device, first) = filled_device(rate);
+            device.feed.take_back(first + FRAME * 17);
+            device.take(80);
+            device.due = first + FRAME * 18;
+            for _ in 0..10 {
+                device.write(1, 0);
+                device.take(PERIOD_MS);
+                assert!(!device.feed.take_underrun());
+            }
+            let new = &device.played[426 * rate as usize / 1_000..];
+            assert!(new.iter().all(|x| *x > 0.99 * VOLUME), "{rate} Hz");
+            device.assert_smooth(0);
+        }
+    }
+
+    #[test]
+    fn sound_is_in_step_after_any_rewinds_a_gap_or_late_blocks() {
+        for rate in RATES {
+            for (blocks, gap_ms, next) in [
+                (&[15][..], 0, 16),
+                (&[15, 15, 20], 0, 21),
+                (&[20, 14], 300, 30),
+                (&[15], 160, 16),
+                (&[3], 0, 8),
+            ] {
+                let (mut device, first) = filled_device(rate);
+                for block in blocks {
+                    device.feed.take_back(first + FRAME * *block);
+                }
+                device.take(gap_ms);
+                device.due = first + FRAME * next;
+                device.write(8, 0);
+                device.take(40);
+                device.assert_smooth(0);
+                let sounds_at = device.play_a_click();
+                device.assert_clicks_at(sounds_at, 1.0);
+                assert!(device.feed.cuts() == 0 && !device.feed.take_underrun());
+            }
+        }
+    }
+
+    #[test]
+    fn scaling_of_sound_that_was_taken_back_does_not_apply_to_its_replacement() {
+        for (replacement, level) in [(Scaling::PLAIN, 0.0), (Scaling::Fixed, VOLUME)] {
+            let (mut device, first) = filled_device(48_000);
+            device.feed.set_volume(0.0);
+            device.feed.scaling = Scaling::Fixed;
+            device.write(5, 0);
+            device.take(PERIOD_MS);
+            device.feed.take_back(first + FRAME * 16);
+            device.due = first + FRAME * 17;
+            device.feed.scaling = replacement;
+            device.write(20, 0);
+            device.take(400);
+            let new = &device.played[48 * 430..];
+            assert!(new.iter().all(|x| (x - level).abs() < 1e-3));
         }
     }
 }

@@ -12,6 +12,7 @@ pub mod latency;
 pub(crate) mod listing;
 pub mod memory;
 pub mod playback;
+pub mod ring;
 pub mod selection;
 pub mod servo;
 pub mod sound;

@@ -21,6 +21,9 @@ const MUSIC_TIMEOUT: Duration = Duration::from_millis(500);
 /// After a stall, at most this much overdue filler is written.
 const MAX_CATCH_UP: Duration = Duration::from_secs(5);
 
+/// Music that resumes this close to the end of the filler continues it, so a sound device need not realign.
+const SEAMLESS_US: u64 = 100;
+
 /// An output's clips and alarm, and its write position.
 pub(super) struct Clips {
     mixer: ClipMixer,
@@ -30,8 +33,12 @@ pub(super) struct Clips {
     flow: Flow,
     /// When the last block ends.
     written_until: Instant,
-    /// When the last block of filler ends.
+    /// When the last block ends that music cannot replace: filler, or music that could not be taken back.
     filled_until: Instant,
+    /// The last stereo pair of music that has broken off under a clip. The next block fades it out, since a step would click.
+    loose_end: Option<[f32; 2]>,
+    /// The last stereo pair of the music.
+    last_pair: [f32; 2],
 }
 
 /// The source from which the next block is expected.
@@ -51,6 +58,8 @@ impl Clips {
             flow: Flow::Nowhere,
             written_until: Instant::default(),
             filled_until: Instant::default(),
+            loose_end: None,
+            last_pair: [0.0; 2],
         }
     }
 
@@ -70,7 +79,29 @@ impl Clips {
             Flow::Music | Flow::Filler if is_sounding => Flow::Filler,
             _ => Flow::Nowhere,
         };
+        self.loose_end.take_if(|_| !is_sounding);
         !is_sounding
+    }
+
+    /// Moves the write position back to the end of the block for `at`. Returns false if that block has not been written, or if the
+    /// blocks from there on must stay because a clip or the alarm needs them. Filler then follows them until the music catches up.
+    pub(super) fn take_back(&mut self, at: Instant) -> bool {
+        let middle = at + FRAME / 2;
+        if middle >= self.written_until {
+            return false;
+        }
+        let needed_from = self.next_sound(at);
+        if middle < self.filled_until || needed_from.is_some_and(|from| from < self.written_until) {
+            if self.flow == Flow::Music {
+                self.flow = Flow::Filler;
+                self.loose_end = Some(self.last_pair);
+            }
+            self.filled_until = self.written_until;
+            return false;
+        }
+        self.flow = Flow::Nowhere;
+        self.written_until = at + FRAME;
+        true
     }
 
     /// Whether the next block is the alarm's, but neither its first nor its last. Those two border on the room's own sound.
@@ -92,6 +123,20 @@ impl Clips {
             self.has_cut_music = true;
             self.alarm.take_if(|alarm| alarm.is_ending);
         }
+    }
+
+    /// Mixes the clips into a block of music or filler that is heard at `at`.
+    fn mix(&mut self, block: &mut [f32; FRAME_VALUES], at: Instant) {
+        self.last_pair = [block[FRAME_VALUES - 2], block[FRAME_VALUES - 1]];
+        if let Some(pair) = self.loose_end.take() {
+            let mut fading: [f32; FRAME_VALUES] = std::array::from_fn(|value| pair[value % 2]);
+            fade::fade_out_at_once(&mut fading);
+            for (sum, value) in block.iter_mut().zip(fading) {
+                *sum += value;
+            }
+        }
+        self.mixer.mix(block, at);
+        self.written_until = at + FRAME;
     }
 
     /// The earliest time, not before `from`, at which a clip or the alarm needs a block.
@@ -149,6 +194,9 @@ impl Output {
         }
         while self.fill_timeout().is_some_and(|at| at <= now) && self.write_filler(now) {}
         if self.clips.flow == Flow::Filler && !self.clips.is_sounding() {
+            if self.clips.loose_end.is_some() {
+                self.interrupt();
+            }
             self.pause();
         }
         self.clips.mixer.expire(now - MUSIC_TIMEOUT);
@@ -181,16 +229,17 @@ impl Output {
                 self.clips.filled_until == self.clips.written_until && !self.clips.is_empty();
             if std::mem::take(&mut self.clips.has_cut_music) || follows_filler {
                 fade::fade_in_5ms(samples);
-                self.realign();
+                if due.at.micros_after(self.clips.written_until).unsigned_abs() > SEAMLESS_US {
+                    self.realign();
+                }
             }
         }
-        self.clips.mixer.mix(samples, due.at);
+        self.clips.mix(samples, due.at);
         // An alarm fades the music out in this block, so filler comes next.
         self.clips.flow = match self.clips.alarm {
             Some(_) => Flow::Filler,
             None => Flow::Music,
         };
-        self.clips.written_until = due.at + FRAME;
         true
     }
 
@@ -213,9 +262,8 @@ impl Output {
             return false;
         };
         let mut block = [0.0; FRAME_VALUES];
-        clips.mixer.mix(&mut block, at);
+        clips.mix(&mut block, at);
         clips.flow = Flow::Filler;
-        clips.written_until = at + FRAME;
         clips.filled_until = at + FRAME;
         let due = Due {
             at,
@@ -309,6 +357,42 @@ mod tests {
             run(&mut file, 1_500..resumes, false);
             run(&mut file, resumes..6_000, true);
             assert!((300..=301).contains(&assert_whole_clip(&blocks)));
+        }
+    }
+
+    #[test]
+    fn music_is_taken_back_only_if_it_was_written_and_carries_no_clip() {
+        for (until, at, is_taken) in [
+            (400, 200, true),
+            (400, 400, false),
+            (1_500, 1_300, false),
+            (3_200, 3_000, false),
+            (3_400, 3_200, true),
+        ] {
+            let (mut file, _blocks) = file();
+            run(&mut file, 0..until, true);
+            assert_eq!(file.clips.take_back(ms(at)), is_taken, "{at}");
+            let written_until = if is_taken { at + 20 } else { until };
+            assert_eq!(file.clips.written_until, ms(written_until));
+        }
+    }
+
+    #[test]
+    fn clip_is_whole_and_the_music_has_no_click_when_it_cannot_be_taken_back() {
+        for resumes in [1_320, 1_500, 1_800] {
+            let [whole, smooth] = [(); 2].map(|()| {
+                let (mut file, blocks) = file();
+                run(&mut file, 0..1_500, true);
+                assert!(!file.clips.take_back(ms(1_300)));
+                for at in 1_500..resumes {
+                    file.fill(ms(at));
+                }
+                run(&mut file, resumes..6_000, true);
+                blocks
+            });
+            assert_eq!(assert_whole_clip(&whole), 300);
+            let [left, _] = channels(&smooth);
+            assert!(left.windows(2).all(|two| two[0].abs_diff(two[1]) < 100));
         }
     }
 

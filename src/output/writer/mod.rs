@@ -244,13 +244,20 @@ impl Output {
         }
     }
 
-    /// Mutes the sound that is queued in a device for `at` and later, unless a clip is mixed into it.
-    pub(crate) fn hush(&self, at: Instant) {
-        if !self.clips.is_sounding()
-            && let Sink::Device(device) = &self.sink
-        {
-            device.hush(at);
+    /// Takes back the music that is queued in a sound device for `at` and later. The block for `at` fades out, and the caller may write
+    /// any blocks after it again. Each is placed exactly, or dropped if it is too late.
+    ///
+    /// Returns false if it has taken nothing back, because no block is queued for `at`, or because a clip or the alarm is mixed into the
+    /// queued sound. In the second case, blocks for the instants that are queued are ignored.
+    pub(crate) fn take_back(&mut self, at: Instant) -> bool {
+        let Sink::Device(device) = &mut self.sink else {
+            return false;
+        };
+        let is_taken = self.clips.take_back(at);
+        if is_taken {
+            device.take_back(at);
         }
+        is_taken
     }
 
     /// The next notice about the sound device's state. `remedy` tells the user how to run the command without a device.
@@ -337,6 +344,12 @@ impl Output {
     pub fn output_latency(&self) -> Duration {
         self.device()
             .map_or(Duration::ZERO, SoundDevice::output_latency)
+    }
+
+    /// The latest that a block can be written before its playout time, and still be heard.
+    pub(crate) fn least_latency(&self) -> Duration {
+        self.device()
+            .map_or(Duration::ZERO, SoundDevice::least_latency)
     }
 
     /// How long before its playout time a block is wanted now. A device that is still opening would drop it, so the block then stays with

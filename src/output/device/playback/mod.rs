@@ -39,6 +39,8 @@ const MAX_REPORTS: usize = 16;
 const STOP_TIMEOUT: Duration = Duration::from_millis(500);
 /// Extra time at shutdown, in case the last sound leaves later than the device reports.
 const DRAIN_MARGIN: Duration = Duration::from_millis(50);
+/// What a block needs beyond the device's latency: the resampler's delay, and the time to wake up and decode it.
+const WRITE_MARGIN: Duration = Duration::from_millis(5);
 /// After this long with nothing to play, the supervisor may have closed the device, so it has to be woken.
 const WAKE_AFTER_US: u64 = 1_000_000;
 /// How often the ticks of a device are read until its clock is known. The audio callback cannot wake another thread.
@@ -172,10 +174,11 @@ impl SoundDevice {
         }
     }
 
-    /// Mutes the sound that was written for `at` and later.
-    pub(crate) fn hush(&self, at: Instant) {
-        if let Some(open) = &self.open {
-            open.hush(at);
+    /// Fades out the block that was written for `at`, and takes back all later ones.
+    pub(crate) fn take_back(&mut self, at: Instant) {
+        if let Some(open) = &mut self.open {
+            self.underruns += u64::from(open.take_underrun());
+            open.take_back(at);
         }
     }
 
@@ -224,6 +227,13 @@ impl SoundDevice {
     pub fn output_latency(&self) -> Duration {
         let output_latency = self.open.as_ref().and_then(DeviceFeed::output_latency);
         output_latency.unwrap_or(self.last_latency)
+    }
+
+    /// The latest that a block can be written before its playout time: the output latency without its slack.
+    pub(crate) fn least_latency(&self) -> Duration {
+        let open = self.open.as_ref().filter(|_| !self.is_opening());
+        let least = open.map_or(Duration::MAX, |open| open.latency() + WRITE_MARGIN);
+        least.min(self.output_latency())
     }
 
     /// When [`SoundDevice::poll_news`] is next due, apart from the calls after each block.

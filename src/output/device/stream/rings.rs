@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use cpal::{FromSample, Sample};
 use ringbuf::traits::Split;
-use ringbuf::{HeapCons, HeapProd, HeapRb};
+use ringbuf::{HeapCons, HeapRb};
 
 use crate::output::device::callback::{DeviceHealth, TickSender, fill};
 use crate::output::device::clock::{DeviceKind, Tick};
 use crate::output::device::fader::{Fader, FaderControl};
 use crate::output::device::latency::LONG_PERIOD_FRAMES;
+use crate::output::device::ring::{RingReader, RingWriter, ring};
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread::{self, Priority};
 
@@ -24,7 +25,7 @@ const MAX_TICKS: usize = 256;
 /// The ends of a device's ring buffers that belong to the listener's thread.
 pub struct Feed {
     /// Stereo pairs at `rate`.
-    pub ring: HeapProd<f32>,
+    pub ring: RingWriter,
     /// The timing of each callback.
     pub ticks: HeapCons<Tick>,
     /// The volume of the sound in the ring.
@@ -41,7 +42,7 @@ pub struct Feed {
 
 /// The ends that belong to the device's thread.
 pub(in crate::output::device) struct Drain {
-    samples: HeapCons<f32>,
+    samples: RingReader,
     ticks: TickSender,
     fader: Fader,
     health: Arc<DeviceHealth>,
@@ -63,7 +64,7 @@ impl Feed {
             Some(asked) => frames_in(RING_MS).max(4 * asked as usize),
             None => frames_in(LONG_RING_MS),
         };
-        let (ring, samples) = HeapRb::new(2 * ring_frames).split();
+        let (ring, samples) = ring(ring_frames);
         let (tick_ring, ticks) = HeapRb::new(MAX_TICKS).split();
         let (fader, control) = Fader::new(rate);
         let feed = Feed {
