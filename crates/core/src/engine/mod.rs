@@ -178,7 +178,8 @@ impl Engine {
         self.follow();
         if self.plays {
             let missing = self.selector.missing(self.now);
-            let is_lost = |missing: &Missing| self.now.since(missing.late_at) >= LATE;
+            let is_lost =
+                |missing: &Missing| !missing.is_backlog && self.now.since(missing.late_at) >= LATE;
             if missing.iter().any(is_lost) {
                 self.missed_at = Some(self.now);
             }

@@ -46,6 +46,8 @@ pub struct Missing {
     pub play_at: Instant,
     /// Request it at once, because it cannot be in flight: it was sent before this listener joined, is long overdue, or is part of a burst.
     pub at_once: bool,
+    /// It belongs to a stretch that the stream will never bring to this room, so its request is paced.
+    pub is_backlog: bool,
 }
 
 /// What is known of a held frame besides its payload.

@@ -1,6 +1,7 @@
 //! Links with a rate and a queue, which copies and downloads share with the music.
 
 use crate::scale::seeds;
+use crate::simulator::counters::Traffic;
 use crate::simulator::faults::Fault;
 use crate::simulator::host::Heard;
 use crate::simulator::links::{Direction, Link};
@@ -26,6 +27,46 @@ fn assert_no_gap(world: &World, host: usize) {
         "{host} has a gap\n{}",
         world.told()
     );
+}
+
+/// Lets a room tune in behind `link`. Returns the world after three seconds, and the microseconds until the room began to play.
+fn join(seed: u64, link: Link, standby: bool) -> (World, u64) {
+    let mut world = World::new(seed);
+    world.add_sender(&Feed::of(&[3_000]));
+    let joins_at = 3 * SECOND + world.random(SECOND);
+    world.run_until(joins_at);
+    let room = world.add_listener(standby);
+    world.links.limit(room, Direction::Down, link);
+    while world.hosts[room].heard.is_empty() && world.now_us < joins_at + SECOND {
+        world.run_for(1_000);
+    }
+    let waited_us = world.now_us - joins_at;
+    world.run_until(joins_at + 3 * SECOND);
+    (world, waited_us)
+}
+
+#[test]
+fn room_with_half_a_megabit_tunes_in_without_a_gap_or_a_repeated_repair() {
+    for seed in seeds(16, 200) {
+        let standby = seed % 2 == 0;
+        let (world, _) = join(seed, Link::new(500, 1_000), standby);
+        let heard = &world.hosts[1].heard;
+        let is_played = |heard: &Heard| matches!(heard, Heard::Played(..));
+        assert!(heard.len() > 120 && heard.iter().all(is_played));
+        let sent = |traffic| world.sent.get(&traffic).map_or(0, |(count, _)| *count);
+        // The backlog is a buffer of 25 frames and 8 of pre-roll.
+        assert!(sent(Traffic::Repairs) <= 34, "{:?}", world.sent);
+        // A standby also copies songs over this link, which can start a trial.
+        assert!(standby || sent(Traffic::Subscriptions) == 0);
+    }
+}
+
+#[test]
+fn room_on_a_fast_link_tunes_in_within_50_ms() {
+    for seed in seeds(8, 100) {
+        let (_, waited_us) = join(seed, Link::new(100_000, 1_000), seed % 2 == 0);
+        assert!(waited_us <= 50_000, "{waited_us}");
+    }
 }
 
 #[test]

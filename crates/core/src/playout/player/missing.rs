@@ -103,6 +103,7 @@ impl Player {
                     late_at,
                     play_at,
                     at_once,
+                    is_backlog: tunes_in,
                 };
                 (play_at > now).then_some(missing)
             })

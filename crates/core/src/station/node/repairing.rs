@@ -140,6 +140,7 @@ impl Node {
             },
             top: self.ctx.session.history.top(),
             settled_end: self.settled_end(),
+            cut: self.ctx.session.hushed.end,
             buffer: self.station_buffer().unwrap_or(self.ctx.session.buffer),
             flaws: self.ctx.flaws,
         }

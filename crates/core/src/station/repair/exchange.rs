@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 use std::ops::Range;
 use std::time::Duration;
 
+use super::backlog::CutCredit;
 use super::nack_scheduler::{NackScheduler, REORDER_WAIT};
 use super::retransmission_budget::{Answer, Requester, Retransmitter};
 use crate::playout::player::PREROLL;
@@ -37,7 +38,8 @@ const ASK_LAST_AFTER: Duration = SILENT_AFTER;
 pub(in crate::station) struct Repair {
     requests: NackScheduler,
     answers: Retransmitter,
-    /// Requests from unicast subscribers. They are answered by unicast, and do not count against the shared retransmission budget.
+    cut_credit: CutCredit,
+    /// Requests from subscribers, and those that a cut pays for. They are answered by unicast, and do not count against the shared retransmission budget.
     granted: BTreeSet<(FrameIndex, SocketAddr)>,
     ended: Option<Ended>,
 }
@@ -52,6 +54,8 @@ pub(in crate::station) struct View {
     pub(in crate::station) top: Option<FrameIndex>,
     /// One past the last frame for which this node's plan is certain.
     pub(in crate::station) settled_end: Option<FrameIndex>,
+    /// The first frame after the latest cut.
+    pub(in crate::station) cut: FrameIndex,
     pub(in crate::station) buffer: Duration,
     pub(in crate::station) flaws: Flaws,
 }
@@ -169,8 +173,14 @@ impl Repair {
             is_known: roster.get(nack.node).is_some_and(|peer| peer.addr == from),
         };
         let repairable = self.repairable(view);
-        self.answers
-            .handle_nack(requester, nack.frames(), &repairable, now);
+        let is_paid =
+            |index: &FrameIndex| requester.is_known && self.cut_credit.spend(from, *index);
+        let (paid, unpaid): (Vec<_>, Vec<_>) = nack.frames().partition(is_paid);
+        self.handle_granted(from, paid.into_iter());
+        if !unpaid.is_empty() {
+            self.answers
+                .handle_nack(requester, unpaid.into_iter(), &repairable, now);
+        }
     }
 
     /// Queues a subscriber's request, which has already been charged to that subscriber's own budget.
@@ -209,6 +219,7 @@ impl Repair {
             // While the leader is heard, other nodes ask it first, so this node is only a backup.
             let stands_by = view.silence(now).is_some_and(|time| time < ASK_LAST_AFTER);
             self.answers.handle_on_air(top, needed, stands_by, now);
+            self.cut_credit.handle_cut(view.cut, top);
         }
         let mut actions = if self.may_request(view, now) {
             self.request(view, roster, &packet, now)
@@ -255,7 +266,7 @@ impl Repair {
         }
     }
 
-    /// Takes the frames that are due from the node's own copy, and requests the rest from one holder.
+    /// Takes the backlog and the frames that are due from the node's own copy, and requests the rest from one holder.
     fn request<P>(
         &mut self,
         view: &View,
@@ -265,16 +276,19 @@ impl Repair {
     ) -> Vec<Action<P>> {
         let settled_end = self.settled_end(view);
         let mut actions = Vec::new();
-        let mut missing = Vec::new();
-        for index in self.requests.due(now) {
-            match (index < settled_end).then(|| packet(index)).flatten() {
-                Some(packet) => {
-                    self.requests.handle_found(index);
-                    actions.push(Action::Play(packet));
-                }
-                None => missing.push(index),
-            }
+        let mut take_own = |requests: &mut NackScheduler, index: FrameIndex| {
+            let Some(packet) = (index < settled_end).then(|| packet(index)).flatten() else {
+                return false;
+            };
+            requests.handle_found(index);
+            actions.push(Action::Play(packet));
+            true
+        };
+        for index in Vec::from_iter(self.requests.backlog()) {
+            take_own(&mut self.requests, index);
         }
+        let mut missing = self.requests.due(now);
+        missing.retain(|index| !take_own(&mut self.requests, *index));
         if missing.is_empty() {
             return actions;
         }

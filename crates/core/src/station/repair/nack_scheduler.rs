@@ -9,12 +9,17 @@
 //! too. Only one frame is requested now and then, in case this node has merely lost multicast. As soon as any packet arrives, all missing
 //! frames are requested. An outage is thus repaired with one request, as early as possible, and with little more traffic than was lost.
 //!
+//! A [backlog](super::backlog) is requested in order, at its own pace. Holders answer in order, so such a frame is lost once a later one has
+//! arrived. Until then it may be in a queue, and is repeated only after a long timeout.
+//!
 //! Holders are asked in the given order. One that fails to answer twice in a row is skipped for a second.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::backlog::Pace;
+use super::round_trip::{MAX_RTO, MIN_RTO, RoundTrip};
 use crate::playout::store::Missing;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::time::Instant;
@@ -25,14 +30,10 @@ pub const REORDER_WAIT: Duration = Duration::from_millis(8);
 const MAX_WANTED: usize = 520;
 /// A request is repeated no sooner than the time left until the frame is played, divided by this.
 const RETRY_DIVISOR: u32 = 16;
-/// The RTO until the round-trip time has been measured.
-const INITIAL_RTO: Duration = Duration::from_millis(30);
 /// Until the round-trip time has been measured, the RTO is at most the time left until the frame is played, divided by this.
 const INITIAL_RTO_DIVISOR: u32 = 4;
-/// The lower bound of the RTO. It allows for the 3 ms for which a holder collects requests before it answers.
-const MIN_RTO: Duration = Duration::from_millis(10);
-/// The upper bound of the RTO.
-const MAX_RTO: Duration = Duration::from_millis(200);
+/// How much longer than the RTO the repair of a backlog frame may take, because it waits behind the others on a slow link.
+const BACKLOG_QUEUE_TIME: Duration = Duration::from_millis(100);
 /// Requests that are due within this time are batched.
 const BATCH_WINDOW: Duration = Duration::from_millis(4);
 /// The network counts as down after this long without any packet, which means that more than two frames in a row were lost.
@@ -68,6 +69,7 @@ struct Wanted {
     /// When it was first and last requested.
     asked_at: Option<(Instant, Instant)>,
     asks: u32,
+    is_backlog: bool,
 }
 
 /// The responsiveness of a node that has been asked for repairs.
@@ -116,6 +118,7 @@ pub struct NackScheduler {
     wanted: BTreeMap<FrameIndex, Wanted>,
     holders: BTreeMap<SocketAddr, Holder>,
     round_trip: RoundTrip,
+    pace: Pace,
     asked_at: Option<Instant>,
     /// When the last packet of any kind arrived.
     heard_at: Option<Instant>,
@@ -153,28 +156,39 @@ impl NackScheduler {
             found.is_ok()
         };
         for (index, wanted) in &mut self.wanted {
-            if wanted.ask_at.is_some() && !is_missing(index) {
+            if !is_missing(index) {
                 wanted.ask_at = None;
+                if wanted.is_backlog {
+                    wanted.asks = 0; // another cut may drop it again
+                }
             }
+        }
+        if self.backlog().next().is_none() && missing.iter().all(|missing| !missing.is_backlog) {
+            self.pace = Pace::default();
         }
         let rto = self.round_trip.retransmission_timeout();
         for missing in missing {
             let is_full = self.wanted.len() >= MAX_WANTED;
+            let at_once = missing.at_once || missing.is_backlog;
             match self.wanted.get_mut(&missing.index) {
                 Some(wanted) => {
                     wanted.play_at = missing.play_at;
+                    if missing.is_backlog && !wanted.is_backlog {
+                        wanted.is_backlog = true;
+                        wanted.asks = 0;
+                    }
                     if wanted.ask_at.is_none() {
                         // A repair arrived but was unusable, perhaps because its holder had not yet heard of a new leader.
                         wanted.ask_at =
                             Some(now + rto.max(missing.play_at.since(now) / RETRY_DIVISOR));
                     }
-                    if missing.at_once && wanted.asks == 0 {
+                    if at_once && wanted.asks == 0 {
                         wanted.ask_at = Some(now);
                     }
                 }
                 None if is_full => break,
                 None => {
-                    let ask_at = if missing.at_once {
+                    let ask_at = if at_once {
                         now
                     } else {
                         missing.late_at.max(now + REORDER_WAIT)
@@ -184,6 +198,7 @@ impl NackScheduler {
                         ask_at: Some(ask_at),
                         asked_at: None,
                         asks: 0,
+                        is_backlog: missing.is_backlog,
                     };
                     self.wanted.insert(missing.index, wanted);
                 }
@@ -201,7 +216,25 @@ impl NackScheduler {
         }
         let is_due = |wanted: &Wanted| wanted.ask_at.is_some_and(|at| at <= now + BATCH_WINDOW);
         let due = self.wanted.iter().filter(|(_, wanted)| is_due(wanted));
-        due.map(|(index, _)| *index).collect()
+        let (backlog, lost): (Vec<_>, Vec<_>) = due.partition(|(_, wanted)| wanted.is_backlog);
+        let allowance = self.pace.allowance(self.outstanding(), now);
+        let due = backlog.into_iter().take(allowance).chain(lost);
+        let mut due: Vec<_> = due.map(|(index, _)| *index).collect();
+        due.sort_unstable();
+        due
+    }
+
+    /// The missing frames of the backlog, whether they are due to be requested or not.
+    pub fn backlog(&self) -> impl Iterator<Item = FrameIndex> {
+        let is_missing = |wanted: &Wanted| wanted.is_backlog && wanted.ask_at.is_some();
+        let missing = self.wanted.iter().filter(move |(_, it)| is_missing(it));
+        missing.map(|(index, _)| *index)
+    }
+
+    /// The number of backlog frames whose repairs may be on their way.
+    fn outstanding(&self) -> usize {
+        let is_asked = |index: &FrameIndex| self.wanted[index].asks > 0;
+        self.backlog().filter(is_asked).count()
     }
 
     /// The first missing frame whose repair can arrive in time, or else the last missing frame.
@@ -259,7 +292,10 @@ impl NackScheduler {
                 continue;
             };
             let left = wanted.play_at.since(now);
-            let rto = if self.round_trip.is_known() {
+            let rto = if wanted.is_backlog && holder.is_some() {
+                self.pace.handle_asked(now);
+                rto + BACKLOG_QUEUE_TIME
+            } else if self.round_trip.is_known() {
                 rto
             } else {
                 rto.min(left / INITIAL_RTO_DIVISOR).max(MIN_RTO)
@@ -324,6 +360,10 @@ impl NackScheduler {
             // The sample is unambiguous if there was only one request, or if this is a second answer, which belongs to the last request.
             self.round_trip.handle_sample(now.since(last_asked_at));
         }
+        if is_first && wanted.is_backlog {
+            self.pace.handle_answer(now);
+            self.repeat_overtaken(index, first_asked_at, now);
+        }
         if is_first {
             self.excess_requests = self.excess_requests.saturating_sub(REQUESTS_PER_REPAIR);
             self.await_later_answers(index, holder, (first_asked_at, last_asked_at), now);
@@ -333,6 +373,17 @@ impl NackScheduler {
             known.answered_me_at = now;
         }
         Some(now.since(first_asked_at))
+    }
+
+    /// Counts the backlog frames as lost that were requested ahead of `answered`, and have not arrived.
+    fn repeat_overtaken(&mut self, answered: FrameIndex, asked_at: Instant, now: Instant) {
+        for (_, wanted) in self.wanted.range_mut(..answered) {
+            let is_overtaken = wanted.asked_at.is_some_and(|(_, last)| last <= asked_at);
+            if wanted.is_backlog && wanted.ask_at.is_some() && is_overtaken {
+                wanted.ask_at = Some(now);
+                wanted.asks = 0;
+            }
+        }
     }
 
     /// Postpones the repetitions for the frames that follow `answered` in its request, much as TCP restarts its timer (RFC 6298 section
@@ -360,9 +411,21 @@ impl NackScheduler {
     pub fn poll_timeout(&self) -> Option<Instant> {
         // The earliest deadlines of the frames that have not been requested yet, and of those that have.
         let mut ask_at: [Option<Instant>; 2] = [None; 2];
+        let paced_at = self.pace.ready_at(self.outstanding());
         for wanted in self.wanted.values() {
+            let paced = |at: Instant| {
+                if wanted.is_backlog {
+                    at.max(paced_at)
+                } else {
+                    at
+                }
+            };
             let earliest = &mut ask_at[usize::from(wanted.asks > 0)];
-            *earliest = earliest.iter().copied().chain(wanted.ask_at).min();
+            *earliest = earliest
+                .iter()
+                .copied()
+                .chain(wanted.ask_at.map(paced))
+                .min();
         }
         let [new, again] = ask_at;
         let backoff = 1 << (self.excess_requests / REQUESTS_PER_DOUBLING);
@@ -383,57 +446,6 @@ impl NackScheduler {
     fn forget(&mut self, now: Instant) {
         self.wanted
             .retain(|_, wanted| wanted.play_at + FORGOTTEN_AFTER > now);
-    }
-}
-
-/// The round-trip time estimator of RFC 6298. The first answer to a repeated request gives no sample (Karn's algorithm). If the request was
-/// repeated too soon, however, a second answer follows, and that one does.
-#[derive(Debug, Default)]
-struct RoundTrip {
-    smoothed_us: Option<u64>,
-    variation_us: u64,
-    backed_off: Duration,
-}
-
-impl RoundTrip {
-    fn handle_sample(&mut self, sample: Duration) {
-        // Cap the sample, so that one answer that was delayed, or replayed much later, does not cost the next frames their retries.
-        let limit = self.retransmission_timeout() * if self.is_known() { 2 } else { 1 };
-        let sample_us = sample.min(limit).as_micros() as u64;
-        match self.smoothed_us {
-            None => {
-                self.smoothed_us = Some(sample_us);
-                self.variation_us = sample_us / 2;
-            }
-            Some(smoothed_us) => {
-                let error_us = smoothed_us.abs_diff(sample_us);
-                self.variation_us = (self.variation_us * 3 + error_us) / 4;
-                self.smoothed_us = Some((smoothed_us * 7 + sample_us) / 8);
-            }
-        }
-    }
-
-    fn is_known(&self) -> bool {
-        self.smoothed_us.is_some()
-    }
-
-    /// Resets the back-off.
-    fn handle_answer(&mut self) {
-        self.backed_off = Duration::ZERO;
-    }
-
-    /// Lengthens the timeout by a quarter. This is called for each request, until one is answered.
-    fn back_off(&mut self) {
-        let more = self.retransmission_timeout() / 4;
-        self.backed_off = (self.backed_off + more).min(MAX_RTO);
-    }
-
-    fn retransmission_timeout(&self) -> Duration {
-        let measured = match self.smoothed_us {
-            None => INITIAL_RTO,
-            Some(smoothed_us) => Duration::from_micros(smoothed_us + 2 * self.variation_us),
-        };
-        (measured + self.backed_off).clamp(MIN_RTO, MAX_RTO)
     }
 }
 
@@ -460,6 +472,7 @@ mod tests {
             late_at: at_ms(index * 20),
             play_at: at_ms(index * 20 + 500),
             at_once: false,
+            is_backlog: false,
         }
     }
 
@@ -513,6 +526,50 @@ mod tests {
                 }
                 now += MS;
             }
+        }
+    }
+
+    /// A room that lacks the 16 frames after a cut at 1 s. The first of them is played 40 ms later.
+    fn after_cut() -> Bench {
+        let dropped = (27..43).map(|index| Missing {
+            is_backlog: true,
+            ..missing(index)
+        });
+        Bench {
+            missing: dropped.collect(),
+            ..Bench::default()
+        }
+    }
+
+    #[test]
+    fn backlog_takes_a_few_round_trips_on_a_fast_link() {
+        let mut bench = after_cut();
+        bench.run((at_ms(1_000), at_ms(1_015)), &[holder(1)], &|_, _| Some(MS));
+        assert_eq!(bench.asked[0].1, frames(&[27, 28, 29, 30]));
+        assert_eq!((bench.missing.len(), bench.repairs_received), (0, 16));
+    }
+
+    #[test]
+    fn backlog_is_requested_once_and_one_frame_a_slot_while_its_answers_are_queued() {
+        let mut bench = after_cut();
+        let queued = |_, _| Some(110 * MS);
+        bench.run((at_ms(1_000), at_ms(1_039)), &[holder(1)], &queued);
+        let asked = Vec::from_iter(bench.asked.iter().map(|(at, due, _)| (*at, due.clone())));
+        let first = (at_ms(1_000), frames(&[27, 28, 29, 30]));
+        assert_eq!(asked, [first, (at_ms(1_020), frames(&[31]))]);
+        bench.run((at_ms(1_039), at_ms(1_400)), &[holder(1)], &queued);
+        let asked = bench.asked.iter().flat_map(|(_, due, _)| due);
+        assert!(asked.map(|index| index.0).eq(27..43));
+    }
+
+    #[test]
+    fn lost_request_for_a_backlog_is_repeated_in_time() {
+        for lost in [at_ms(1_000), at_ms(1_005), at_ms(1_010)] {
+            let mut bench = after_cut();
+            let answers = |at, _| (at != lost).then_some(MS);
+            bench.run((at_ms(1_000), at_ms(1_400)), &[holder(1)], &answers);
+            assert!(bench.asked.iter().any(|(at, ..)| *at == lost));
+            assert_eq!(bench.repairs_received, 16);
         }
     }
 

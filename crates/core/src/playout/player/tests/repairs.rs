@@ -48,6 +48,7 @@ fn a_hole_is_missing_from_the_next_packet_on_until_its_play_time() {
         late_at: due(19),
         play_at: play(19),
         at_once: false,
+        is_backlog: false,
     };
     assert_eq!(missing, [expected]);
     assert!(listener.missing(play(19) - MICRO).contains(&19));

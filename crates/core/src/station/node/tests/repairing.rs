@@ -233,6 +233,7 @@ fn misses(bench: &mut Bench, from: u64, to: u64, until: Instant) {
             late_at: at_ms(index * 20),
             play_at: at_ms(index * 20 + 500),
             at_once: false,
+            is_backlog: false,
         });
         let missing: Vec<_> = missing.filter(|missing| missing.play_at > now).collect();
         bench.node.handle_missing(&missing, now);
@@ -271,6 +272,7 @@ fn silence_limits_nacks_to_one_frame_until_a_packet_arrives() {
         late_at: at_ms(index * 20),
         play_at: at_ms(index * 20 + 500),
         at_once: true,
+        is_backlog: false,
     });
     for ms in 1_000..1_260 {
         bench.node.handle_missing(&missing, at_ms(ms));
@@ -333,6 +335,7 @@ fn a_frame_beyond_the_cover_horizon_is_not_taken_from_the_own_copy() {
         late_at: at_ms(index * 20),
         play_at: at_ms(index * 20 + 500),
         at_once: true,
+        is_backlog: false,
     });
     bench.node.handle_missing(&missing, bench.now);
     bench.wake(bench.now);
@@ -402,4 +405,30 @@ fn repairs_refused_for_lack_of_credit_are_counted() {
     let refused = bench.node.rejected()["repair_budget"];
     assert_eq!(bench.repairs().len() as u64 + refused, 600);
     assert!((350..=500).contains(&refused), "{refused}");
+}
+
+#[test]
+fn each_cut_pays_for_two_unicast_repairs_of_its_frames_to_every_room() {
+    let mut bench = leader();
+    let rooms = || (10..40).map(|host| (addr(host), NodeId(u64::from(host) << 32)));
+    for _ in 0..10 {
+        let now = bench.now;
+        let cut = bench.node.next().minus(16);
+        bench.node.ctx.session.hushed = cut.minus(3)..cut;
+        bench.wake(now);
+        let frames = Vec::from_iter((0..16).map(|k| cut.plus(k)));
+        for round in 0..3 {
+            let before = bench.repairs().len();
+            for (from, node) in rooms() {
+                let nack = Message::Nack(Nack::of(STATION, node, &frames)[0]);
+                bench.node.handle_control(from, &hello(node), now, now);
+                bench.node.handle_control(from, &nack, now, now);
+            }
+            bench.wake(now);
+            let repairs = bench.repairs().split_off(before);
+            assert_eq!(repairs.len(), if round < 2 { 30 * 16 } else { 0 });
+            assert!(repairs.iter().all(|(to, _)| to.is_some()));
+        }
+        bench.run_until(now + 100 * MS);
+    }
 }
