@@ -12,7 +12,7 @@ const TICK: Duration = Duration::from_micros(1);
 /// A token bucket that gains one token in each interval.
 ///
 /// The cost of an action need not be known in advance: a bucket that is ready allows any cost, and is then in debt for a while.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct TokenBucket {
     interval: Duration,
     /// The bucket is ready while it will be full within this time.

@@ -22,8 +22,8 @@ pub const CLAIM_AFTER: Duration = Duration::from_millis(200);
 pub const MAX_LEAP: u32 = 1_024;
 /// The slack by which a heartbeat's number may exceed what [`NUMBERS_PER_SECOND`] allows.
 const NUMBER_STEP: u64 = 32;
-/// The highest heartbeat rate: ten a second, or fifty with a quorum, and twenty more in answer to hellos.
-const NUMBERS_PER_SECOND: u64 = 80;
+/// The highest heartbeat rate: ten a second, or fifty with a quorum, twenty more in answer to hellos, and a hundred for a row of edits.
+const NUMBERS_PER_SECOND: u64 = 200;
 
 /// Whether `number` is too far ahead of `last` to have been reached in `waited`. Accepting it would make all genuine heartbeats look old.
 pub fn is_number_leap(last: u64, number: u64, waited: Duration) -> bool {
@@ -337,9 +337,9 @@ mod tests {
         let table = [
             (7, 39, ms(0), false),
             (7, 40, ms(0), true),
-            (7, 40, ms(13), false),
-            (7, 119, ms(1_000), false),
-            (7, 120, ms(1_000), true),
+            (7, 40, ms(5), false),
+            (7, 239, ms(1_000), false),
+            (7, 240, ms(1_000), true),
             (7, 3, ms(0), false),
             (0, u64::MAX, Duration::from_secs(1 << 40), true),
         ];

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use lanradio_core::station::queue::RequestId;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Outcome, Refusal, Repeat};
 use lanradio_wire::room::Volume;
@@ -94,6 +95,36 @@ pub(crate) fn is_sound(world: &mut World) {
         world.violations,
         world.told()
     );
+}
+
+#[test]
+fn every_edit_in_a_long_row_is_answered_within_15_ms_once_an_heir_holds_it() {
+    for asker in [0, 4] {
+        let mut world = station(&[500; 8], asker as u64);
+        world.slowest_fetch_us = 1_000;
+        let rejected = |world: &World| {
+            let hosts = world.hosts.iter();
+            Vec::from_iter(hosts.map(|host| host.engine.node().rejected().clone()))
+        };
+        let rejected_before = rejected(&world);
+        let songs = [5, 6, 7].map(|song| world.track(song));
+        for song in songs.into_iter().cycle().take(300) {
+            let asked_us = world.now_us;
+            let number = world.command(asker, Change::Move { song, before: None });
+            while !world.outcomes.contains_key(&number) {
+                world.run_for(500);
+            }
+            let waited_us = world.now_us - asked_us;
+            assert!(waited_us <= 15_000, "{waited_us} us\n{}", world.told());
+            let holds = |heir: usize| {
+                let queue = world.hosts[heir].engine.node().plan().queue();
+                queue.receipt(RequestId::Command(number)).is_some()
+            };
+            assert!((1..4).any(holds));
+        }
+        assert_eq!(rejected(&world), rejected_before);
+        is_sound(&mut world);
+    }
 }
 
 #[test]

@@ -62,7 +62,10 @@ impl Node {
             Role::Leading(_) if is_frozen => Err(ProposalError::NotLeading),
             Role::Leading(_) if is_stranger => Err(ProposalError::Stranger),
             Role::Leading(_) if is_full => Err(ProposalError::Full),
-            Role::Leading(leader) => leader.planner.handle_proposal(proposal),
+            Role::Leading(leader) => {
+                leader.announce_change(); // the proposer waits until its queue shows the result
+                leader.planner.handle_proposal(proposal)
+            }
             _ => Err(ProposalError::NotLeading),
         }
     }

@@ -9,7 +9,7 @@ pub const MAX_ANSWERS_TO_KNOWN_PER_SECOND: usize = 250;
 /// The most responses to candidates in any one second. Up to eight candidates each ask three times on two paths, at most every 60 ms.
 pub const MAX_REPLIES_PER_SECOND: usize = 800;
 /// The most confirmations in any one second: twice the highest rate of heartbeats.
-pub const MAX_CONFIRMS_PER_SECOND: usize = 140;
+pub const MAX_CONFIRMS_PER_SECOND: usize = 400;
 
 /// One budget for each of these limits.
 #[derive(Debug)]

@@ -178,6 +178,7 @@ impl Node {
             }
             session.copier.handle_change();
             self.ctx.timers.is_due = true;
+            self.ctx.confirm_plan(follower.term);
             self.ctx.review_edits();
             self.ctx.rescue_edits();
             self.ctx.handle_queue_change();

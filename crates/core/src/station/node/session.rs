@@ -2,6 +2,7 @@
 //!
 //! A session is replaced as a whole when the node stops following the station, so a new field is reset unless [`Session::end`] names it.
 
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::station::queue::{Cause, EntryId};
 use crate::station::repair::Repair;
 use crate::station::replication::{Copier, Holdings, PlanServer, PlanSync};
 use crate::station::roster::Roster;
-use lanradio_wire::election::TakeoverReadiness;
+use lanradio_wire::election::{Confirm, TakeoverReadiness};
 use lanradio_wire::ids::Numbering;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, Term, TrackId};
@@ -44,6 +45,8 @@ pub(super) struct Session {
     pub(super) hushed: Range<FrameIndex>,
     /// How ready this node is to take over.
     pub(super) readiness: TakeoverReadiness,
+    /// This node's last confirmation, and where it went.
+    pub(super) confirmed: Option<(SocketAddr, Confirm)>,
     /// This node's watermark; see [`Holdings`].
     pub(super) held_to: Option<TrackId>,
     /// When `readiness` and `held_to` were last computed.
@@ -96,6 +99,7 @@ impl Session {
             clock: Clock::new(config.station, config.node),
             hushed: Range::default(),
             readiness: TakeoverReadiness::default(),
+            confirmed: None,
             held_to: None,
             assessed_at: None,
             reported_track: None,

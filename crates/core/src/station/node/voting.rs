@@ -8,6 +8,7 @@ use super::follower::COVERERS;
 use crate::station::election::{Stance, View};
 use crate::station::plan::Origin;
 use crate::station::rejections::Rejection;
+use lanradio_wire::Term;
 use lanradio_wire::control::{Heartbeat, Message};
 use lanradio_wire::election::{Confirm, MAX_HEIRS, VoteRequest};
 
@@ -72,7 +73,25 @@ impl NodeContext {
                 .filter(|_| self.session.readiness.eligible)
                 .map(|offer| offer.first),
         };
+        self.session.confirmed = Some((to, confirm));
         self.send_control(Some(to), Message::Confirm(confirm));
+    }
+
+    /// Repeats the last confirmation if this node has since taken another plan from the leader of `term`, whose commands wait for that. It
+    /// names the same heartbeat, so it promises nothing new.
+    pub(super) fn confirm_plan(&mut self, term: Term) {
+        let plan = self.session.sync.confirmed(&self.session.plan);
+        let covers = self.rank() < COVERERS;
+        if let Some((to, confirm)) = &mut self.session.confirmed
+            && covers
+            && confirm.term == term
+            && confirm.plan != plan
+            && self.rate_limits.confirms.spend(self.now)
+        {
+            confirm.plan = plan;
+            let (to, confirm) = (*to, *confirm);
+            self.send_control(Some(to), Message::Confirm(confirm));
+        }
     }
 
     /// This node's state, as far as an election needs it.

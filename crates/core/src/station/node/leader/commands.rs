@@ -9,14 +9,40 @@ use crate::station::node::commands::MAX_WAITING;
 use crate::station::node::{Event, Frames, NodeContext};
 use crate::station::queue::{Op, RequestId};
 use crate::station::rejections::Rejection;
+use crate::token_bucket::TokenBucket;
 use lanradio_wire::Slot;
 use lanradio_wire::command::{Change, Command};
 use lanradio_wire::time::Instant;
 
 /// How long a leader waits for an heir to hold the changed plan.
 const COPIED_WITHIN: Duration = Duration::from_secs(1);
+/// In a long row of changes, the interval between their heartbeats. It keeps them at a rate that followers find plausible.
+const CHANGE_BEAT_INTERVAL: Duration = Duration::from_millis(10);
+/// How many changes are announced without that interval.
+const CHANGE_BEAT_BURST: u32 = 10;
+
+/// The extra heartbeats that make followers fetch a changed plan at once.
+#[derive(Clone, Debug)]
+pub(super) struct ChangeBeats {
+    is_due: bool,
+    budget: TokenBucket,
+}
+
+impl Default for ChangeBeats {
+    fn default() -> ChangeBeats {
+        ChangeBeats {
+            is_due: false,
+            budget: TokenBucket::with_capacity(CHANGE_BEAT_INTERVAL, CHANGE_BEAT_BURST),
+        }
+    }
+}
 
 impl Leader {
+    /// Asks for a heartbeat ahead of the regular one.
+    pub(in crate::station::node) fn announce_change(&mut self) {
+        self.commands.change_beats.is_due = self.number > 0;
+    }
+
     /// Queues a command that another node has forwarded to this leader.
     pub(super) fn handle_forwarded(
         &mut self,
@@ -44,6 +70,7 @@ impl Leader {
     /// Carries out the commands that have reached this leader, and those of its own that its predecessor has not answered.
     pub(super) fn carry_out_commands(&mut self, ctx: &mut NodeContext, frames: &dyn Frames) {
         if self.is_handing_over() {
+            self.commands.change_beats.is_due = false;
             return;
         }
         let own = ctx
@@ -95,6 +122,11 @@ impl Leader {
             self.with_planner(ctx, frames, |planning| planning.apply(Op::Expire(edit)));
         }
         if (ctx.session.plan.version(), ctx.session.plan.seek) != before {
+            self.announce_change();
+        }
+        let beats = &mut self.commands.change_beats;
+        if beats.is_due && beats.budget.try_spend(ctx.now) {
+            beats.is_due = false;
             self.send_heartbeat(ctx, None);
         }
         if let Some(buffer) = buffer {
@@ -143,6 +175,8 @@ impl Leader {
         for owed in due {
             ctx.answer_command(owed.to, owed.number, owed.outcome);
         }
-        next
+        let beats = &self.commands.change_beats;
+        let beat_at = (beats.is_due && !is_over).then(|| beats.budget.ready_at());
+        next.into_iter().chain(beat_at).min()
     }
 }

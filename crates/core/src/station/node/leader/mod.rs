@@ -98,6 +98,7 @@ pub(super) struct Commands {
     /// The term and number of the first heartbeat with a new buffer, until every heir has confirmed it. The buffer is not in the plan, so
     /// an election would not prefer an heir that knows it.
     buffer_beat: Option<(Term, u64)>,
+    change_beats: commands::ChangeBeats,
 }
 
 /// A command that has been carried out. It is answered when an heir holds this version of the plan.
