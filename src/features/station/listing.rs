@@ -83,7 +83,8 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
 pub(crate) fn is_starting(node: &Node) -> bool {
     let queue = node.plan().queue();
     let current = node.current_song().and_then(|(what, _)| what.song());
-    !queue.is_paused() && queue.cued().is_some_and(|(cued, _)| Some(cued) == current)
+    let chosen = node.plan().chosen().or(queue.cued());
+    !queue.is_paused() && chosen.is_some_and(|(song, _)| Some(song) == current)
 }
 
 /// The sound on air, if it never gives way to the next song. The fallback always does.
@@ -208,7 +209,8 @@ fn songs(node: &Node, artwork: ArtworkIndex, catalog: Arc<Catalog>) -> Songs {
     let fallback = current
         .and_then(|id| queue.get(id))
         .filter(|entry| entry.turn == Turn::Fallback);
-    let first_waiting = queue.waiting().next().map(|entry| entry.id);
+    let chosen = plan.chosen().map(|(song, _)| song);
+    let first_waiting = chosen.or_else(|| Some(queue.waiting().next()?.id));
     let mut entries = Vec::with_capacity(queue.len());
     let mut states = Vec::with_capacity(queue.len());
     let mut is_ahead = false;

@@ -33,7 +33,8 @@ pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
     let (playing, scheduled) = scheduled(view);
     // A paused or newly chosen song is still at the cursor.
     let current = node.current_song().and_then(|(what, _)| what.song());
-    let cued = current.filter(|id| plan.queue().cued().is_some_and(|(cued, _)| cued == *id));
+    let cued = plan.chosen().or(plan.queue().cued()).map(|(song, _)| song);
+    let cued = cued.filter(|song| Some(*song) == current);
     let mut waiting = listing::available(node).filter(|entry| Some(entry.id) != cued);
     let limit = limit.unwrap_or(usize::MAX);
     let listed: Vec<_> = waiting.by_ref().take(limit).cloned().collect();
@@ -50,6 +51,7 @@ pub(crate) fn status(view: &NodeView<'_>, limit: Option<usize>) -> Result<JsonLi
         buffer_ms: buffer.as_millis() as u64,
         playing,
         paused: plan.queue().is_paused(),
+        starting: listing::is_starting(node),
         live: plan
             .on_air_at(node.play_position())
             .is_some_and(|(what, _)| what == OnAir::Live),

@@ -48,6 +48,9 @@ pub(crate) struct StationStatus {
     pub(crate) playing: Option<Playing>,
     /// Whether the music is paused.
     pub(crate) paused: bool,
+    /// True while the current song has been chosen but does not sound yet. Otherwise it is left out.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) starting: bool,
     /// Whether live sound is on air.
     pub(crate) live: bool,
     /// How many announcements are playing or waiting.

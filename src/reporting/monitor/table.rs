@@ -40,7 +40,11 @@ pub(crate) fn table(
                 length
                     .map(|length| format!(" / {}", of_length(length)))
                     .unwrap_or_default(),
-                if status.paused { " · paused" } else { "" }
+                match (status.paused, status.starting) {
+                    (true, _) => " · paused",
+                    (_, true) => " · loading",
+                    _ => "",
+                }
             )
         }
     };

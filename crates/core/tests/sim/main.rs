@@ -35,6 +35,7 @@ mod edits;
 mod flaws;
 mod forged;
 mod interruptions;
+mod jumps;
 mod keyed;
 mod links;
 mod lists;

@@ -8,7 +8,6 @@
 //! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to undo an edit; `wishes`: the rules for guests
 //! * `opening`: opens a request's address before the queue changes
 //! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
-//! * `preparing`: lets the old song play until the one that is to play now is ready
 //! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
 //! * `scheduling`: decides which song is encoded next, and how fast
 //! * `encoded`: stores the encoders' packets in the library
@@ -24,7 +23,6 @@ mod missing;
 mod opening;
 mod pace;
 mod pending;
-mod preparing;
 mod radio;
 mod requests;
 mod review;
@@ -61,6 +59,10 @@ use uploads::Uploads;
 
 /// How often an idle source checks whether there is something to encode.
 const IDLE_POLL: Duration = Duration::from_secs(1);
+/// How often the encoders are checked while the rooms wait for one of their songs. Their threads do not wake the runtime.
+const AWAITED_POLL: Duration = Duration::from_millis(4);
+/// How long they are checked that often. After that, a few milliseconds make no difference.
+const AWAITED_POLL_FOR: Duration = Duration::from_secs(2);
 
 /// The state machine that queues and encodes this node's songs.
 pub(crate) struct MusicSource {
@@ -85,6 +87,8 @@ pub(crate) struct MusicSource {
     pace: BackgroundPace,
     /// True if everything is encoded at full speed, because the node is waiting for others to copy it.
     is_urgent: bool,
+    /// Since when the rooms have been waiting for a song of this node.
+    awaited_since: Option<Instant>,
     /// Somebody has stopped the command or the station.
     is_stopped: bool,
     /// The node is leaving its station.
@@ -117,6 +121,7 @@ impl MusicSource {
             titles: Vec::new(),
             pace: BackgroundPace::default(),
             is_urgent: false,
+            awaited_since: None,
             is_stopped: false,
             is_leaving: false,
             is_open: false,
@@ -145,6 +150,7 @@ impl MusicSource {
         radio::Outage::follow_wait(&mut self.radio_outage, member, now);
         self.proven_radios
             .extend(self.review.adopted_radios.drain(..));
+        self.follow_awaited(member, now);
         if self.is_idle(member) {
             return Ok(());
         }
@@ -155,7 +161,8 @@ impl MusicSource {
         self.follow_folders(member);
         self.accept_requests(member, now);
         self.batches.advance(member, self.encoding);
-        self.pending.advance(member, self.is_leaving, now);
+        self.pending.advance(member, now);
+        self.follow_awaited(member, now);
         self.uploads.advance(member, now);
         member.drop_truncated();
         member.give_up_unsuitable();
@@ -208,7 +215,10 @@ impl MusicSource {
             || self.is_picking()
             || self.review.is_running()
             || self.encoders.iter().any(|active| !active.is_read);
-        let poll = if is_busy {
+        let is_recent = |since| now.since(since) < AWAITED_POLL_FOR;
+        let poll = if self.awaited_since.is_some_and(is_recent) {
+            Some(now + AWAITED_POLL)
+        } else if is_busy {
             Some(now + FRAME)
         } else {
             self.is_open.then_some(now + IDLE_POLL)
@@ -258,11 +268,21 @@ impl MusicSource {
         Err(AppError::Files(text))
     }
 
+    /// Records whether a song of this node is to play as soon as its first second is encoded.
+    fn follow_awaited(&mut self, member: &Member, now: Instant) {
+        let node = member.engine.node();
+        let mut awaited = node.plan().awaited_songs().filter_map(|id| node.song(id));
+        let is_awaited =
+            self.pending.may_fail() || awaited.any(|song| song.owner == node.config().node);
+        self.awaited_since = is_awaited.then(|| self.awaited_since.unwrap_or(now));
+    }
+
     /// Whether this is a listener that has no song of its own.
     fn is_idle(&self, member: &Member) -> bool {
         let node = member.engine.node();
         let mut owners = node.plan().queue().pick_owners();
         !self.is_open
+            && self.awaited_since.is_none()
             && self.listing.is_none()
             && self.uploads.is_empty()
             && member.encodings.is_empty()

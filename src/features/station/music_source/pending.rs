@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use super::preparing::{Preparing, Readiness};
 use super::wishes::{Wish, current_song, is_on_air};
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
 use crate::features::library::request::Enqueued;
+use crate::features::station::listing::is_starting;
 use crate::features::station::member::{Member, MemberOutput};
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{EntryId, Queue, RequestId, Turn, Undone};
+use lanradio_core::station::plan::Plan;
+use lanradio_core::station::queue::{EntryId, RequestId, SharedEntry, Turn, Undone};
 use lanradio_wire::command::{Change, Refusal};
 use lanradio_wire::time::Instant;
 
@@ -17,8 +18,6 @@ use lanradio_wire::time::Instant;
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the answer is delayed to find out whether a song that should play now can be opened.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
-/// The song is chosen even if it is not ready after this time, so that the request does not time out. A disk that hangs fails sooner.
-const PREPARE_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// The requests that have not been answered.
 #[derive(Default)]
@@ -67,8 +66,8 @@ struct Waiting {
     interrupted: Option<(EntryId, Option<u64>)>,
     /// The song that is to play now: the first one that has not turned out to be missing.
     chosen: Option<EntryId>,
-    /// `None` if the song is played without waiting until it is ready.
-    preparing: Option<Preparing>,
+    /// The interrupted song was sounding, so the leader lets it play on unless the chosen one starts.
+    plays_on: bool,
 }
 
 impl Accepted {
@@ -87,19 +86,9 @@ impl Pending {
     ) {
         let plays_now = matches!(accepted.step, Step::Play(_));
         let chosen = accepted.result.ids.first().copied().filter(|_| plays_now);
-        for earlier in self.waiting.iter_mut().filter(|_| plays_now) {
-            // A slow song must not cut off one that was chosen after it.
-            let is_other = earlier.result.ids.first() != chosen.as_ref();
-            if is_other
-                && earlier.preparing.is_some_and(Preparing::has_begun)
-                && matches!(earlier.step, Step::Play(_))
-            {
-                earlier.step = Step::Answer;
-            }
-        }
         self.waiting.push(Waiting {
             chosen,
-            preparing: Some(Preparing::default()),
+            plays_on: false,
             reply,
             result: accepted.result,
             step: accepted.step,
@@ -124,17 +113,6 @@ impl Pending {
             .any(|waiting| matches!(waiting.step, Step::Play(_) | Step::AwaitPlay(_)))
     }
 
-    /// The songs that play as soon as they are encoded.
-    pub(super) fn chosen(&self) -> impl Iterator<Item = EntryId> {
-        let is_preparing = |waiting: &&Waiting| {
-            waiting.preparing.is_some() && matches!(waiting.step, Step::Play(_))
-        };
-        self.waiting
-            .iter()
-            .filter(is_preparing)
-            .filter_map(|waiting| waiting.chosen)
-    }
-
     /// Records that a song cannot be played, for the reason `why`.
     pub(super) fn handle_failure(&mut self, song: EntryId, why: &str) {
         for waiting in self
@@ -146,19 +124,16 @@ impl Pending {
         }
     }
 
-    /// Answers the requests whose songs have appeared in the queue. If the node `is_hurried`, no song is waited for until it is ready.
-    pub(super) fn advance(&mut self, member: &mut Member, is_hurried: bool, now: Instant) {
+    /// Answers the requests whose songs have appeared in the queue.
+    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
         self.waiting.retain_mut(|waiting| {
             let waited = now.since(waiting.since);
-            if is_hurried || waited >= PREPARE_TIMEOUT {
-                waiting.preparing = None;
-            }
             let progress = waiting.take_step(member, now);
             let continues =
                 !matches!(progress, Ok(Progress::Done) | Err(_)) && waited < QUEUE_TIMEOUT;
             let answer = match progress {
                 Ok(Progress::Waiting) if continues => return true,
-                Ok(Progress::Preparing | Progress::Opening) if waited < OPEN_TIMEOUT => {
+                Ok(Progress::Opening) if waited < OPEN_TIMEOUT => {
                     return true;
                 }
                 Ok(Progress::Waiting) => Err(RequestError::Timeout),
@@ -178,8 +153,6 @@ impl Pending {
 #[derive(Clone, Copy)]
 enum Progress {
     Waiting,
-    /// Its songs are in the queue, and the old song plays on until the first of them is ready.
-    Preparing,
     /// Its song has been chosen. Its file or address is being opened.
     Opening,
     Done,
@@ -191,9 +164,7 @@ impl Waiting {
             self.resume_interrupted(member, now);
             return Err(RequestError::Invalid(why));
         }
-        if self.is_preparing(member, now) {
-            return Ok(Progress::Preparing);
-        }
+        self.replace_failed(member);
         if let Step::AwaitUndo { command, edit } = self.step {
             return self.await_undo(command, edit, member.engine.node());
         }
@@ -236,8 +207,8 @@ impl Waiting {
             Step::AwaitConfirmation(command) => match engine.node().outcome(command) {
                 None if is_on_air(engine.node()) => Progress::Waiting,
                 Some(Err(refusal)) => return Err(refusal.into()),
-                _ if queue.state().outgoing.is_some() => Progress::Preparing,
-                _ => opening(chosen, queue),
+                _ if queue.state().outgoing.is_some() => Progress::Opening,
+                _ => opening(chosen, engine.node().plan()),
             },
             Step::CheckWish(wish) => {
                 if let Err(error) = wish.check(engine.node()) {
@@ -253,12 +224,14 @@ impl Waiting {
                 Progress::Done
             }
             Step::Play(command) => {
-                self.interrupted = engine.node().current_song().and_then(|(on_air, frame)| {
+                self.plays_on |= !queue.is_paused() && !is_starting(engine.node());
+                let current = engine.node().current_song().and_then(|(on_air, frame)| {
                     let song = queue
                         .get(on_air.song()?)
                         .filter(|song| song.turn != Turn::Fallback)?;
                     Some((song.id, (!song.is_radio()).then_some(frame)))
                 });
+                self.interrupted = self.interrupted.or(current);
                 if engine.handle_command(command, Change::Play(chosen.into()), now) {
                     self.step = Step::AwaitPlay(command);
                 }
@@ -270,8 +243,8 @@ impl Waiting {
             // The leader's answer can arrive before its queue does.
             Step::AwaitPlay(command) if !is_shown(command) => Progress::Opening,
             Step::AwaitPlay(_) => {
-                let progress = opening(chosen, queue);
-                if matches!(progress, Progress::Done) {
+                let progress = opening(chosen, engine.node().plan());
+                if matches!(progress, Progress::Done) && has_started(chosen, engine.node()) {
                     self.keep_interrupted_radio(member, now);
                 }
                 progress
@@ -334,35 +307,22 @@ impl Waiting {
         Ok(Progress::Done)
     }
 
-    /// Whether the old song is to play on, because the chosen one is not ready.
-    fn is_preparing(&mut self, member: &Member, now: Instant) -> bool {
-        let (Step::Play(_), Some(preparing)) = (self.step, &mut self.preparing) else {
-            return false;
-        };
+    /// Turns to the request's next song if the chosen one has failed.
+    fn replace_failed(&mut self, member: &mut Member) {
         let queue = member.engine.node().plan().queue();
         let has_failed = |song: &EntryId| {
             queue.has_dropped(*song) || queue.get(*song).is_some_and(|entry| entry.is_missing)
         };
-        if preparing.has_begun() && self.chosen.as_ref().is_some_and(has_failed) {
-            self.chosen = self
-                .result
-                .ids
-                .iter()
-                .copied()
-                .find(|song| !has_failed(song));
+        if self.chosen.as_ref().is_some_and(has_failed)
+            && let Some(next) = self.result.ids.iter().find(|song| !has_failed(song))
+        {
+            self.chosen = Some(*next);
+            self.step = Step::Play(member.command_number());
         }
-        let Some(song) = self.chosen.filter(|song| queue.is_upcoming(*song)) else {
-            return false;
-        };
-        let readiness = preparing.poll(song, member, now);
-        if readiness == Readiness::Overtaken {
-            self.step = Step::Answer;
-        }
-        readiness == Readiness::Wait
     }
 
     fn resume_interrupted(&self, member: &mut Member, now: Instant) {
-        let Some((song, frame)) = self.interrupted else {
+        let Some((song, frame)) = self.interrupted.filter(|_| !self.plays_on) else {
             return;
         };
         for change in [Change::Play(song.into())]
@@ -375,12 +335,22 @@ impl Waiting {
     }
 }
 
+/// Whether the leader has stopped the old sound for a song, as opposed to giving that song up.
+fn has_started(song: EntryId, node: &Node) -> bool {
+    let mut scheduled = node.plan().scheduled(node.play_position());
+    current_song(node) == Some(song) || scheduled.any(|entry| entry.id == song)
+}
+
 /// How far a request has come whose song has been chosen.
-fn opening(song: EntryId, queue: &Queue) -> Progress {
-    match queue.cued().and_then(|(cued, _)| queue.get(cued)) {
-        Some(cued) if cued.id == song && cued.packets.is_none() && !cued.is_missing => {
-            Progress::Opening
-        }
-        _ => Progress::Done,
+fn opening(song: EntryId, plan: &Plan) -> Progress {
+    let queue = plan.queue();
+    let is_unopened = |entry: &SharedEntry| entry.packets.is_none() && !entry.is_missing;
+    let is_cued = queue.cued().is_some_and(|(cued, _)| cued == song);
+    if plan.chosen().is_some_and(|(chosen, _)| chosen == song)
+        || is_cued && queue.get(song).is_some_and(is_unopened)
+    {
+        Progress::Opening
+    } else {
+        Progress::Done
     }
 }

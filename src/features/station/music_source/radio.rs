@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use super::wishes::current_song;
 use crate::base::address::{address_of, shown};
 use crate::features::station::listing::is_starting;
 use crate::features::station::member::Member;
@@ -47,11 +48,11 @@ impl Outage {
         })
     }
 
-    /// Follows the wait for an address of this node. A server that hangs causes no error for a long time, although the rooms are silent.
+    /// Follows the wait for an address of this node. A server that hangs causes no error for a long time, although the rooms are waiting.
     pub(super) fn follow_wait(outage: &mut Option<Outage>, member: &Member, now: Instant) {
         let node = member.engine.node();
-        let awaited = node.plan().queue().cued().filter(|_| is_starting(node));
-        let awaited = awaited.map(|(song, _)| song);
+        let starting = current_song(node).filter(|_| is_starting(node));
+        let awaited = starting.or_else(|| node.plan().awaited_songs().next());
         outage.take_if(|outage| outage.awaited_since.is_some() && Some(outage.radio) != awaited);
         if let Some(song) = awaited
             && outage.as_ref().is_none_or(|outage| outage.radio != song)
@@ -91,8 +92,9 @@ impl Freshness {
         let is_scheduled = plan
             .scheduled(node.play_position())
             .any(|song| song.id == radio);
-        let is_awaited =
-            has_turn_soon(node) && queue.next().is_some_and(|(next, _)| next.id == radio);
+        let is_awaited = has_turn_soon(node)
+            && queue.next().is_some_and(|(next, _)| next.id == radio)
+            || plan.awaited_songs().any(|song| song == radio);
         self.was_scheduled |= is_scheduled;
         if is_scheduled || is_awaited {
             self.held_since = None;

@@ -10,7 +10,6 @@ use crate::base::error::AppError;
 use crate::features::station::member::{Member, library_song};
 use crate::sources::encoder::{Encoder, Encoding, Next, Title, name};
 use crate::sources::item::Item;
-use lanradio_core::station::Node;
 use lanradio_core::station::queue::EntryId;
 use lanradio_core::station::supplier::Job;
 use lanradio_sys::terminal::sanitize;
@@ -77,12 +76,6 @@ impl ActiveEncoder {
 }
 
 impl MusicSource {
-    /// The songs that play as soon as they are encoded.
-    fn chosen(&self, node: &Node) -> impl Iterator<Item = EntryId> {
-        let incoming = node.plan().queue().incoming().map(|song| song.id);
-        self.pending.chosen().chain(incoming)
-    }
-
     pub(super) fn schedule(&mut self, member: &mut Member) -> Result<(), AppError> {
         // An upload does not wait for the next song, because only a finished encoding can be reported as safely copied.
         for active in self.encoders.iter_mut().filter(|active| active.is_read) {
@@ -168,8 +161,7 @@ impl MusicSource {
         };
         Some(match node.ready_to(encoding, &member.frames)? {
             _ if self.is_urgent || self.uploads.is_awaited(song) => FULL_SPEED,
-            _ if self.chosen(node).any(|chosen| chosen == song) => FULL_SPEED,
-            _ if node.seek_target().is_some() && is_on_air() => FULL_SPEED,
+            _ if node.plan().awaited_songs().any(|awaited| awaited == song) => FULL_SPEED,
             ..WHOLE_SONG if is_on_air() => FULL_SPEED,
             MOST_READY.. => 0,
             ENOUGH.. => background,
@@ -197,11 +189,7 @@ impl MusicSource {
                 .any(|active| active.is_read && active.encoding() == Some(id))
         };
         let node = member.engine.node();
-        let mut chosen = self.chosen(node).filter(|_| !fallback);
-        let job = chosen
-            .find_map(|song| node.urgent_job(song))
-            .or_else(|| node.next_to_encode(&member.frames, fallback, is_read));
-        drop(chosen);
+        let job = node.next_to_encode(&member.frames, fallback, is_read);
         let job = job.filter(|job| {
             self.encoders
                 .iter()
@@ -288,7 +276,10 @@ impl MusicSource {
                 .scheduled(node.play_position())
                 .any(|song| song.id == entry)
         };
-        let is_due = || ready < CONNECTS_AHEAD && (fallback || has_turn_soon(node) || is_on_air());
+        let is_awaited = node.plan().awaited_songs().any(|song| song == entry);
+        let is_due = || {
+            ready < CONNECTS_AHEAD && (fallback || is_awaited || has_turn_soon(node) || is_on_air())
+        };
         let max_encoders = if ready < AT_ONCE {
             2 * MAX_ENCODERS
         } else {

@@ -175,7 +175,7 @@ fn old_song_plays_until_the_new_one_is_ready_and_is_then_cut_quickly() {
 
 #[test]
 #[ignore = "slow"]
-fn old_song_stops_after_25_s_if_the_new_one_is_still_not_ready() {
+fn old_song_continues_if_the_new_one_never_gets_ready() {
     for when in [When::Now, When::Replace] {
         let (mut world, hall, bar, _) = on_air(60, &flags());
         world.disk.set_stalled(true);
@@ -183,10 +183,29 @@ fn old_song_stops_after_25_s_if_the_new_one_is_still_not_ready() {
         world.run(40.0);
         let runs = world[hall].runs();
         assert!(
-            matches!(runs[..], [("a", 0, 1_400..1_600)]),
+            matches!(runs[..], [("a", 0, 2_200..)]),
             "{when:?}: {runs:?}"
         );
+        assert_eq!(world.titles(hall)[0], "a*");
     }
+}
+
+#[test]
+fn chosen_song_is_listed_as_starting_while_the_old_one_plays() {
+    let (mut world, hall, bar, sender) = on_air(60, &flags());
+    world.disk.set_stalled(true);
+    let picked = world.pick(bar, &["x", "y"], When::End);
+    world.change(hall, Change::Play(picked.ids[1].into()));
+    world.run(2.0);
+    assert!(matches!(world[hall].runs()[..], [("a", 0, 300..)]));
+    for node in [hall, bar, sender] {
+        assert_eq!(world.titles(node), ["a", "b", "c", "x", "y*"]);
+        assert_eq!(world.queue(node)["starting"], true);
+    }
+    world.disk.set_stalled(false);
+    world.run(2.0);
+    assert_eq!(world[hall].songs(), ["a", "y"]);
+    assert!(world.queue(hall)["starting"].is_null());
 }
 
 #[test]
@@ -263,24 +282,17 @@ fn the_interrupted_song_continues_if_the_asked_node_gets_the_queue_late() {
         world.disk.delete("library/x");
         world[bar].fetch_delay = Duration::from_millis(delay_ms);
         let enqueue = world.choose(&["x"], When::Now);
-        // The file fails only after it has interrupted the song.
+        // The file fails only after it has been chosen.
         world.disk.set_stalled(true);
         let _answer = world.submit(bar, enqueue);
-        world.until("the interruption", |world| {
-            world[bar]
-                .member()
-                .engine
-                .node()
-                .plan()
-                .queue()
-                .cued()
-                .is_some()
+        world.until("the pending jump", |world| {
+            world[bar].member().engine.node().plan().chosen().is_some()
         });
         world.disk.set_stalled(false);
         world.run(6.0);
         let runs = world[hall].runs();
         assert!(
-            matches!(runs[..], [("a", 0, _), ("a", 450.., _)]),
+            matches!(runs[..], [("a", 0, 700..)]),
             "{delay_ms} ms: {runs:?}"
         );
     }

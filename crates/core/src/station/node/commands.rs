@@ -49,7 +49,8 @@ impl Node {
     /// Submits a local user's change to the queue. [`Event::Commanded`] reports the outcome under `number`, which is random. Commands with
     /// the same number are carried out only once. Returns false if too many are waiting.
     pub fn handle_command(&mut self, number: u64, change: Change, now: Instant) -> bool {
-        // A skip refers to the song that is heard here.
+        // A skip refers to the song that has just been chosen, or else to the one that is heard here.
+        let chosen = self.ctx.session.plan.chosen().map(|(song, _)| song.into());
         let heard = || {
             heard_song(
                 &self.ctx.session.plan,
@@ -59,7 +60,7 @@ impl Node {
             )
         };
         let change = match change {
-            Change::Next(None) => Change::Next(heard().map(|(song, _)| song.id())),
+            Change::Next(None) => Change::Next(chosen.or_else(|| Some(heard()?.0.id()))),
             change => change,
         };
         self.enqueue(number, change, now)

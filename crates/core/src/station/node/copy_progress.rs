@@ -89,17 +89,6 @@ impl Node {
         *furthest = end.max(*furthest);
     }
 
-    /// One past the last frame of an encoding that another node has fetched from this one.
-    pub fn served_end(&self, encoding: TrackId) -> u64 {
-        self.ctx
-            .departure
-            .served
-            .ends
-            .get(&encoding)
-            .copied()
-            .unwrap_or(0)
-    }
-
     /// Forgets what was served when a standby has gone, because it may have been the one that had got furthest.
     pub(super) fn review_served(&mut self) {
         let roster = &self.ctx.session.roster;

@@ -89,18 +89,19 @@ impl Node {
         }
     }
 
-    /// The song that is on air, or that plays next after a stall or a pause, with the number of its frames already sent.
+    /// The song that is on air, or that plays next after a stall, a pause or a pending jump, with the number of its frames already sent.
     pub fn current_song(&self) -> Option<(OnAir, u64)> {
+        let plan = &self.ctx.session.plan;
         let position = self.play_position();
-        self.ctx
-            .session
-            .plan
-            .current(position, position.plus(HORIZON_FRAMES))
+        match plan.chosen() {
+            Some((song, frame)) => Some((OnAir::Song(song), frame)),
+            None => plan.current(position, position.plus(HORIZON_FRAMES)),
+        }
     }
 
     /// The frame of the current song to which the station jumps as soon as it is encoded.
     pub fn seek_target(&self) -> Option<u64> {
-        let seek = self.ctx.session.plan.seek?;
+        let seek = self.ctx.session.plan.jump.filter(|jump| jump.is_seek())?;
         (self.current_song()?.0 == OnAir::Song(seek.song)).then_some(seek.frame)
     }
 

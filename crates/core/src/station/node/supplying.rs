@@ -91,11 +91,6 @@ impl Node {
             .next_job(self.supply_view(frames), fallback, is_read)
     }
 
-    /// The job for a song that is to play at once; see [`Supplier::urgent_job`].
-    pub fn urgent_job(&self, song: EntryId) -> Option<Job> {
-        self.ctx.supplier.urgent_job(&self.ctx.session.plan, song)
-    }
-
     /// The frame at which to begin an encoding of this song now. It is 0 unless the station needs a frame far into the song.
     pub fn first_frame_to_encode(&self, song: EntryId, frames: &dyn Frames) -> u64 {
         self.song(song).map_or(0, |entry| {

@@ -1,11 +1,12 @@
 //! The digest of a plan.
 //!
 //! It covers what a standby needs in order to send the leader's frames: the timeline, the songs on it, and the song that would follow. It
-//! also covers the latest command, because a command is answered once an heir confirms the digest. It leaves out the rest of the queue, or
-//! every addition would keep the heirs from covering until they had fetched it.
+//! also covers the latest command and the pending jump, because a command is answered once an heir confirms the digest. It leaves out the
+//! rest of the queue, or every addition would keep the heirs from covering until they had fetched it.
 
-use crate::station::queue::{Queue, Stamp};
-use crate::station::timeline::{Span, Timeline};
+use super::{Jump, Plan};
+use crate::station::queue::Stamp;
+use crate::station::timeline::Span;
 use lanradio_wire::{PlanDigest, cbor};
 
 /// The hash of what a digest covers, and the state that it was computed from.
@@ -13,11 +14,13 @@ use lanradio_wire::{PlanDigest, cbor};
 pub(super) struct Content {
     revision: u64,
     stamp: Stamp,
+    jump: Option<Jump>,
     hash: blake3::Hash,
 }
 
 impl Content {
-    pub(super) fn of(timeline: &Timeline, queue: &Queue) -> Content {
+    pub(super) fn of(plan: &Plan) -> Content {
+        let (timeline, queue) = (&plan.timeline, &plan.queue);
         let state = queue.state();
         let playback = (
             (state.cursor, state.fallback_cursor),
@@ -25,7 +28,7 @@ impl Content {
             &state.adding,
             state.commands.back(),
         );
-        let mut bytes = cbor::encode(&(timeline, playback), Vec::new());
+        let mut bytes = cbor::encode(&(timeline, playback, plan.jump), Vec::new());
         let scheduled = timeline.spans().iter().filter_map(Span::entry);
         let next = [queue.next(), queue.next_fallback()].into_iter().flatten();
         let songs = scheduled.filter_map(|id| queue.get(id));
@@ -35,13 +38,15 @@ impl Content {
         Content {
             revision: timeline.revision(),
             stamp: queue.stamp(),
+            jump: plan.jump,
             hash: blake3::hash(&bytes),
         }
     }
 
     /// Whether nothing at all has changed since it was computed.
-    pub(super) fn is_current(&self, timeline: &Timeline, queue: &Queue) -> bool {
-        (self.revision, self.stamp) == (timeline.revision(), queue.stamp())
+    pub(super) fn is_current(&self, plan: &Plan) -> bool {
+        (self.revision, self.stamp, self.jump)
+            == (plan.timeline.revision(), plan.queue.stamp(), plan.jump)
     }
 
     /// Whether both can go by the same digest.

@@ -33,15 +33,25 @@ pub struct Name {
     pub digest: PlanDigest,
 }
 
-/// A seek that waits for the encoder.
+/// A jump that waits until the leader holds its target. The old sound plays on meanwhile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
-pub struct Seek {
-    /// The song that is playing.
+pub struct Jump {
+    /// The song to jump to.
     #[n(0)]
     pub song: EntryId,
     /// The frame to jump to.
     #[n(1)]
     pub frame: u64,
+    /// The song that a seek or a skip leaves. Such a jump lapses when that song is over.
+    #[n(2)]
+    pub from: Option<EntryId>,
+}
+
+impl Jump {
+    /// Whether it stays within the song that is playing.
+    pub fn is_seek(self) -> bool {
+        self.from == Some(self.song)
+    }
 }
 
 /// Where a plan's queue comes from.
@@ -61,8 +71,8 @@ pub enum Origin {
 pub struct Plan {
     /// What plays when.
     pub timeline: Timeline,
-    /// The pending seek. The digest does not cover it, because it changes no frame.
-    pub seek: Option<Seek>,
+    /// The pending jump.
+    pub jump: Option<Jump>,
     queue: Queue,
     name: Name,
     origin: Origin,
@@ -158,23 +168,21 @@ impl Plan {
     pub fn take_over(&mut self, author: u64) {
         self.queue.claim(author);
         self.origin = Origin::Complete;
-        self.published = self
-            .matches_name()
-            .then(|| Content::of(&self.timeline, &self.queue));
+        self.published = self.matches_name().then(|| Content::of(self));
     }
 
     /// Whether this copy of the timeline and the queue has the digest that the leader has named.
     pub fn matches_name(&self) -> bool {
-        Content::of(&self.timeline, &self.queue).digest(self.name.version) == self.name.digest
+        Content::of(self).digest(self.name.version) == self.name.digest
     }
 
     /// Gives the leader's plan a new name if it has changed. This must precede every packet and heartbeat.
     pub fn publish(&mut self) {
-        let is_current = |content: Content| content.is_current(&self.timeline, &self.queue);
+        let is_current = |content: Content| content.is_current(self);
         if self.published.is_some_and(is_current) {
             return;
         }
-        let content = Content::of(&self.timeline, &self.queue);
+        let content = Content::of(self);
         let before = self.published.replace(content);
         if !before.is_some_and(|before| before.is_same(&content)) {
             self.name.version += 1;
@@ -213,9 +221,22 @@ impl Plan {
         ids.filter_map(|id| self.queue.get(id))
     }
 
+    /// The song that a pending jump will start, and the frame in it. Commands and listings treat it as the current song already.
+    pub fn chosen(&self) -> Option<(EntryId, u64)> {
+        let jump = self.jump.filter(|jump| !jump.is_seek())?;
+        Some((jump.song, jump.frame))
+    }
+
+    /// The songs that cut the old sound short as soon as the leader holds them: the target of a jump, and the start of a replacement.
+    pub fn awaited_songs(&self) -> impl Iterator<Item = EntryId> + use<> {
+        let incoming = self.queue.incoming().map(|song| song.id);
+        self.jump.map(|jump| jump.song).into_iter().chain(incoming)
+    }
+
     /// Whether a song is playing at `index` or is still to come.
     pub fn is_to_come(&self, id: EntryId, index: FrameIndex) -> bool {
         self.queue.is_upcoming(id) && !self.queue.has_had_last_lap(id)
+            || self.jump.is_some_and(|jump| jump.song == id)
             || self.scheduled(index).any(|entry| entry.id == id)
     }
 

@@ -72,6 +72,10 @@ impl Planning<'_> {
         let is_paused = pause.is_some();
         let is_live = self.plan.timeline.is_live();
         let is_live_id = |id: TrackId| id == OnAir::Live.id();
+        // These are relative to the current song, which for users is the chosen one.
+        if matches!(change, Change::Clear | Change::Shuffle) {
+            self.start_chosen();
+        }
         match change {
             Change::Announce {
                 voice,
@@ -95,11 +99,11 @@ impl Planning<'_> {
             {
                 return Err(Refusal::Live);
             }
-            Change::Next(None) => self.skip(self.heard()?.0),
+            Change::Next(None) => self.skip_when_ready(self.heard()?.0),
             Change::Next(Some(id)) => {
                 // If the song is gone, another user has already skipped it.
                 if let Some(song) = self.plan.queue().resolve(id).map(|entry| entry.id) {
-                    self.skip(song);
+                    self.skip_when_ready(song);
                 }
             }
             Change::Previous => {
@@ -195,7 +199,11 @@ impl Planning<'_> {
             .ok_or(Refusal::NoSuchSong)
     }
 
+    /// The song that a command refers to, and the position in it.
     pub(super) fn heard(&self) -> Result<(EntryId, u64), Refusal> {
+        if let Some(chosen) = self.plan.chosen() {
+            return Ok(chosen);
+        }
         let heard = heard_song(self.plan, self.air.heard, &self.air.hushed, self.air.next);
         heard
             .and_then(|(what, frames)| Some((what.song()?, frames)))
@@ -246,7 +254,7 @@ impl Planning<'_> {
             self.cut(end);
         }
         self.stop_song();
-        self.plan.seek = None;
+        self.plan.jump = None;
         self.apply(Op::Pass(song));
         let queue = self.plan.queue();
         if queue
@@ -296,15 +304,26 @@ impl Planning<'_> {
 
     fn play(&mut self, id: TrackId) -> Outcome {
         let song = self.song(id)?;
-        self.jump(&song, self.start_of(&song))?;
+        self.choose(&song, None)?;
         if self.plan.queue().is_paused() {
             self.apply(Op::Pause(None));
         }
         Ok(())
     }
 
-    /// Jumps to this frame of a song, unless no node can supply it. If the frame has yet to be encoded or copied, the station waits for it.
+    /// Jumps to this frame of a song, unless no node can supply it. If the frame is not here yet, the station waits for it in silence.
     pub(super) fn jump(&mut self, entry: &Entry, frame: u64) -> Outcome {
+        if !self.can_supply(entry, frame) && !self.await_loan(entry) {
+            return Err(Refusal::NotHeld);
+        }
+        self.stop_song();
+        self.plan.jump = None;
+        self.apply(Op::Cue(entry.id, frame));
+        Ok(())
+    }
+
+    /// Whether this frame of a song is here, or may still be encoded or copied.
+    pub(super) fn can_supply(&self, entry: &Entry, frame: u64) -> bool {
         let is_held = entry.packets.is_some() && self.frames.held_from(entry.encoding, frame) > 0;
         let is_out_of_reach = match &entry.packets {
             Some(_) => {
@@ -321,13 +340,7 @@ impl Planning<'_> {
         } else {
             !is_out_of_reach && self.may_arrive(entry, Asset::Audio(entry.encoding))
         };
-        if !is_held && !may_arrive && !self.await_loan(entry) {
-            return Err(Refusal::NotHeld);
-        }
-        self.stop_song();
-        self.plan.seek = None;
-        self.apply(Op::Cue(entry.id, frame));
-        Ok(())
+        is_held || may_arrive
     }
 
     /// Ends the run at the horizon. The song resumes with the first frame that was not heard.

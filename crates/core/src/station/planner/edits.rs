@@ -16,8 +16,6 @@ use lanradio_wire::command::{Outcome, Refusal, UndoTarget};
 
 /// Songs that are removed within this time of each other return together.
 const SAME_EDIT: Duration = Duration::from_millis(500);
-/// The longest time for which an outgoing song plays on while the one that replaces it is not ready.
-const MAX_OUTGOING: Duration = Duration::from_secs(25);
 
 impl Planning<'_> {
     /// Cuts from the outgoing song to the one that replaces it, if that is ready or there is nothing more to hear.
@@ -26,14 +24,12 @@ impl Planning<'_> {
         let Some(outgoing) = queue.state().outgoing else {
             return;
         };
-        let now = self.peers.now;
-        self.planner.outgoing.take_if(|(song, _)| *song != outgoing);
-        let (_, since) = *self.planner.outgoing.get_or_insert((outgoing, now));
-        let is_due = |song: &SharedEntry| self.is_ready(song) || now.since(since) >= MAX_OUTGOING;
         let horizon = self.horizon();
         if self.coming_song() != Some(outgoing) {
             self.reorder(Op::Dismiss);
-        } else if !self.is_sounding() || queue.incoming().is_some_and(is_due) {
+        } else if self.plan.chosen().is_some() {
+            return; // a user has chosen another song since
+        } else if !self.is_sounding() || queue.incoming().is_some_and(|song| self.is_ready(song)) {
             self.cut_to_next();
         } else {
             return;
@@ -45,6 +41,9 @@ impl Planning<'_> {
         let now = self.peers.now;
         let last = self.planner.deleted_at.replace(now);
         let joins = last.is_some_and(|at| now.since(at) < SAME_EDIT);
+        if self.is_chosen(song) {
+            self.skip_when_ready(song);
+        }
         self.skip(song);
         self.reorder(Op::Delete {
             song,
@@ -59,6 +58,7 @@ impl Planning<'_> {
         if self.plan.queue().receipt(request).is_some() {
             return;
         }
+        self.plan.jump = None;
         let horizon = self.horizon();
         let was_sounding = self.is_sounding();
         let heard = self.heard().ok().or(self.plan.queue().cued());
@@ -127,7 +127,7 @@ impl Planning<'_> {
         self.unschedule();
         if interrupts {
             self.stop_song();
-            self.plan.seek = None;
+            self.plan.jump = None;
         }
         self.apply(Op::Undo(Box::new(undo)));
         if self.plan.queue().is_paused() && !was_paused && !self.plan.timeline.is_live() {
@@ -170,18 +170,18 @@ impl Planning<'_> {
             && !self.plan.timeline.is_live()
     }
 
-    /// Whether to stop waiting for a song: a second of it is here, or it is an address, which was opened before it was added.
+    /// Whether to stop waiting for a song: a second of it is here, or no more of it will arrive.
     fn is_ready(&self, song: &Entry) -> bool {
         let enough = song.frames().unwrap_or(u64::MAX).min(PLANNED_FRAMES);
         let is_held = song.packets.is_some() && self.frames.held_from(song.encoding, 0) >= enough;
-        is_held || !song.is_seekable() || !self.may_arrive(song, Asset::Audio(song.encoding))
+        is_held || !self.may_arrive(song, Asset::Audio(song.encoding))
     }
 
     /// Stops the current song and dismisses it. The next one is cued, so that users see it even if it has to be waited for.
     fn cut_to_next(&mut self) {
         self.unschedule();
         self.stop_song();
-        self.plan.seek = None;
+        self.plan.jump = None;
         self.apply(Op::Dismiss);
         if let Some((next, _)) = self.next_song() {
             self.cue_next(&next);

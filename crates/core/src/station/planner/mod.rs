@@ -3,7 +3,7 @@
 //! It is the only writer of the plan. Commands, proposals and its own decisions all end in [`Planning::apply`], so the followers can repeat
 //! them. A change takes effect no earlier than the horizon, because standbys may already have covered that far (trace 12).
 //!
-//! * `commands`: what users ask for; `quick_cut`: the exception that makes a skip fast; `seeking`: waiting for the encoder
+//! * `commands`: what users ask for; `quick_cut`: the exception that makes a skip fast; `seeking`: jumps that wait for their target
 //! * `edits`: removing, clearing, replacing, and their undo
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
@@ -70,8 +70,8 @@ pub struct Planner {
     begun: Option<EntryId>,
     /// When a user last removed a song.
     deleted_at: Option<Instant>,
-    /// The latest outgoing song, and when this leader began to wait for the song that replaces it.
-    outgoing: Option<(EntryId, Instant)>,
+    /// The song of the pending jump with the number of its frames that are here, and since when that has not changed.
+    chosen: Option<((EntryId, u64), Instant)>,
     silent_end: Option<SilentEnd>,
     lead_in: LeadIn,
     notices: VecDeque<Notice>,
@@ -151,7 +151,7 @@ impl Planner {
             replaced_by: None,
             begun: None,
             deleted_at: None,
-            outgoing: None,
+            chosen: None,
             silent_end: None,
             lead_in: LeadIn::default(),
             notices: VecDeque::new(),

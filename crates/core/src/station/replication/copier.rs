@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::missing::{Missing, Wanted, lacking, missing_behind, missing_music, missing_voices};
+use super::missing::{
+    Missing, Wanted, lacking, missing_awaited, missing_behind, missing_music, missing_voices,
+};
 use super::peers::Peers;
 use super::pieces::{Pieces, Transfer};
 use crate::station::plan::Plan;
@@ -23,6 +25,8 @@ use lanradio_wire::{FrameIndex, NodeId};
 pub const ELIGIBLE_FRAMES: u64 = 250;
 /// The pause after a response without new packets.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// The same pause while the rooms wait for the song, and its encoder has only just begun.
+const AWAITED_RETRY_DELAY: Duration = Duration::from_millis(10);
 /// The pause between attempts to recover a song that the leader has given up on.
 const RECOVER_EVERY: Duration = Duration::from_secs(5);
 /// The maximum number of missing assets that are considered for one request.
@@ -63,6 +67,8 @@ pub struct Copier {
     pending: Option<(Missing, SocketAddr)>,
     pieces: Pieces,
     last: Option<Asset>,
+    /// The last request was for a song that is to play as soon as it is here.
+    is_awaited: bool,
     retry_at: Option<Instant>,
     /// Nothing was missing at the last check, so the next one waits until this time. It sets no timer of its own.
     idle_until: Option<Instant>,
@@ -83,7 +89,12 @@ impl Copier {
             self.recover_at = None;
             return;
         }
-        self.retry_at = Some(now + RETRY_DELAY);
+        let delay = if self.is_awaited && missing.is_growing {
+            AWAITED_RETRY_DELAY
+        } else {
+            RETRY_DELAY
+        };
+        self.retry_at = Some(now + delay);
         // Failures count only for the same missing packet: an encoder that had nothing yet has not failed to deliver the finished song.
         self.failures
             .retain(|asset, known| *asset != missing.asset || known.missing == missing);
@@ -123,10 +134,19 @@ impl Copier {
             return None;
         }
         self.retry_at.take_if(|at| now >= *at);
-        if self.retry_at.is_some() || self.idle_until.is_some_and(|until| now < until) {
+        // The leader fetches an awaited song first, but in turns with the music on air while that is short.
+        let has_turn =
+            !self.is_awaited || self.retry_at.is_none() && has_enough(plan, wanted, frames);
+        let awaited = missing_awaited(plan, peers.me, frames)
+            .filter(|_| peers.leader_api.is_none() && has_turn)
+            .filter(|missing| self.choose_holder(plan, peers, *missing).is_some());
+        let is_resting =
+            self.retry_at.is_some() || self.idle_until.is_some_and(|until| now < until);
+        if is_resting && awaited.is_none() {
             return None;
         }
-        let Some(missing) = self.choose(plan, peers, wanted, frames) else {
+        self.is_awaited = awaited.is_some();
+        let Some(missing) = awaited.or_else(|| self.choose(plan, peers, wanted, frames)) else {
             let weight = 1 + plan.queue().encoded().count() as u32 / 256;
             self.idle_until = Some(now + RETRY_DELAY * weight);
             return None;
@@ -136,6 +156,7 @@ impl Copier {
             return None;
         };
         self.pending = Some((missing, from));
+        self.retry_at = None;
         self.last = Some(missing.asset);
         Some(FramesRequest {
             from,
@@ -262,19 +283,14 @@ impl Copier {
         let all = missing_voices(plan, peers.me, wanted.from, frames).chain(music());
         let mut all = all.take(MAX_CANDIDATES).filter(is_obtainable);
         let first = all.next();
-        // A growing asset always lacks packets, so it alternates with the others once its next seconds are held.
-        let has_enough = || {
-            let enough = wanted.position.plus(ELIGIBLE_FRAMES);
-            plan.queue().is_paused()
-                || plan.ready_end(wanted.position, ELIGIBLE_FRAMES, frames) >= enough
-        };
         let behind = || {
             let mut behind = missing_behind(plan, peers.me, wanted.position, frames);
             behind.find(|missing| wanted.until.is_none() && is_obtainable(missing))
         };
         let other = match first.filter(|first| self.last == Some(first.asset)) {
             Some(first) if is_voice(&first) => all.find(|other| !is_voice(other)),
-            Some(first) if first.is_growing && has_enough() => {
+            // A growing asset always lacks packets, so it alternates with the others once its next seconds are held.
+            Some(first) if first.is_growing && has_enough(plan, wanted, frames) => {
                 all.find(|other| !other.is_growing).or_else(behind)
             }
             _ => None,
@@ -356,4 +372,10 @@ impl Copier {
             })
         })
     }
+}
+
+/// Whether the next seconds of the music on air are held.
+fn has_enough(plan: &Plan, wanted: Wanted, frames: &dyn Frames) -> bool {
+    let enough = wanted.position.plus(ELIGIBLE_FRAMES);
+    plan.queue().is_paused() || plan.ready_end(wanted.position, ELIGIBLE_FRAMES, frames) >= enough
 }

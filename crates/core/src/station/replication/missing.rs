@@ -65,8 +65,8 @@ pub(super) fn missing_music<'a>(
                 .then_some(missing)
         });
     let queue = plan.queue();
-    // The beginning of a radio or a long song may be gone, so the target of a seek and the cued frame are fetched directly.
-    let sought = plan.seek.map(|seek| (seek.song, seek.frame));
+    // The beginning of a radio or a long song may be gone, so the target of a jump and the cued frame are fetched directly.
+    let sought = plan.jump.map(|jump| (jump.song, jump.frame));
     let chosen = sought.into_iter().chain(queue.cued());
     let chosen = chosen.filter_map(move |(id, from)| {
         let entry = queue.get(id)?;
@@ -88,6 +88,14 @@ pub(super) fn missing_music<'a>(
             .chain(later)
             .take_while(move |_| wanted.until.is_none()),
     )
+}
+
+/// The first missing packet of a song for which the old sound is playing on.
+pub(super) fn missing_awaited(plan: &Plan, me: NodeId, frames: &dyn Frames) -> Option<Missing> {
+    let entry = plan.queue().get(plan.awaited_songs().next()?)?;
+    let audio = (Asset::Audio(entry.encoding), entry.frames());
+    let from = plan.jump.map_or(0, |jump| jump.frame);
+    lacking(entry, audio, from, me, frames)
 }
 
 /// The missing packets of a superseded encoding. A scheduled song that is re-encoded plays its old packets, which only the timeline names.

@@ -29,7 +29,7 @@ impl PlanServer {
             timeline: has_it.then(|| (plan.name(), plan.timeline.clone())),
             stamp: plan.queue().stamp(),
             queue,
-            seek: plan.seek,
+            jump: plan.jump,
         };
         let wanted = match request.want {
             // A voter may have a newer timeline than the candidate. Send that, but no partial queue, which would be taken for a whole one.

@@ -238,7 +238,7 @@ impl PlanSync {
             .as_ref()
             .map_or(plan.queue().stamp(), |(snapshot, _)| snapshot.stamp);
         self.is_behind = stamp != update.stamp;
-        plan.seek = update.seek;
+        plan.jump = update.jump;
         if let Some((name, timeline)) = update.timeline {
             plan.install_timeline(name, timeline);
         }

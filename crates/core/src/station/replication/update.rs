@@ -2,7 +2,7 @@
 
 use minicbor::{Decode, Encode};
 
-use crate::station::plan::{Name, Seek};
+use crate::station::plan::{Jump, Name};
 use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{Item, MAX_FRAMES, Op, Stamp, State};
 use crate::station::timeline::Timeline;
@@ -69,7 +69,7 @@ pub(super) struct Update {
     #[n(2)]
     pub(super) queue: CatchUp,
     #[n(3)]
-    pub(super) seek: Option<Seek>,
+    pub(super) jump: Option<Jump>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
@@ -120,7 +120,7 @@ impl Response {
             return Err(PlanError::TooLong(bytes.len()));
         }
         let mut update: Update = cbor::decode(bytes).ok_or(PlanError::Malformed(bytes.len()))?;
-        update.seek = update.seek.filter(|seek| seek.frame <= MAX_FRAMES);
+        update.jump = update.jump.filter(|jump| jump.frame <= MAX_FRAMES);
         if let Some((name, timeline)) = &mut update.timeline {
             timeline.check().map_err(PlanError::Range)?;
             if name.digest != digest {

@@ -176,6 +176,10 @@ impl Supplier {
     ) -> Option<Job> {
         // A song that a user has chosen does not wait for the one that it cuts short.
         let queue = view.0.queue();
+        let mut awaited = view.0.awaited_songs().filter(|_| !fallback);
+        if let Some(job) = awaited.find_map(|song| self.urgent_job(view.0, song)) {
+            return Some(job);
+        }
         let cued = queue.cued().and_then(|(id, _)| queue.get(id));
         let is_urgent = cued.is_some_and(|cued| {
             !fallback && cued.owner == self.me && matches!(self.progress(cued), Progress::Unencoded)
@@ -208,7 +212,7 @@ impl Supplier {
     }
 
     /// The job for a song that is to play at once, if it is this node's and has yet to be encoded.
-    pub fn urgent_job(&self, plan: &Plan, id: EntryId) -> Option<Job> {
+    fn urgent_job(&self, plan: &Plan, id: EntryId) -> Option<Job> {
         let entry = self.song(plan, id).filter(|entry| entry.owner == self.me)?;
         let is_due =
             matches!(self.progress(entry), Progress::Unencoded) && !self.encodings.has_stopped();

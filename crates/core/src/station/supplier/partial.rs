@@ -30,7 +30,7 @@ impl Supplier {
             let end = frames.end(entry.encoding);
             let is_own = entry.is_encoded_by(self.me);
             let is_far = entry.finished().is_none() && needed > end + NEAR_FRAMES;
-            let is_evicted = plan.seek.is_some_and(|seek| seek.song == entry.id)
+            let is_evicted = plan.jump.is_some_and(|jump| jump.song == entry.id)
                 && needed < end
                 && frames.held_from(entry.encoding, needed) == 0;
             needed < entry.first_frame() || is_own && (is_far || is_evicted)
@@ -84,10 +84,10 @@ fn needed_frame(view: View<'_>, song: EntryId) -> u64 {
     chosen.or_else(scheduled).map_or(0, |(_, frame)| frame)
 }
 
-/// The songs that are to play from a certain frame, most urgent first: the target of a seek, and the cues of both lists.
+/// The songs that are to play from a certain frame, most urgent first: the target of a jump, and the cues of both lists.
 fn chosen_frames(plan: &Plan) -> impl Iterator<Item = (EntryId, u64)> {
     let queue = plan.queue();
-    let sought = plan.seek.map(|seek| (seek.song, seek.frame));
+    let sought = plan.jump.map(|jump| (jump.song, jump.frame));
     let fallback = queue.state().fallback_cursor.cued();
     [sought, queue.cued(), fallback].into_iter().flatten()
 }

@@ -66,7 +66,7 @@ pub(crate) struct Source {
     /// The songs that the encoder did not find while the folder was unreadable.
     pub(crate) not_found: Vec<EntryId>,
     /// The settings of the encoder, once it runs.
-    feed: Option<Feed>,
+    pub(crate) feed: Option<Feed>,
     /// The encoding in progress, and its final length.
     growing: Option<(TrackId, u64)>,
     /// The encodings of a stream's songs.

@@ -228,7 +228,7 @@ impl Follower {
             knows_slots: self.clock().is_some() && timeline.run_at(next).is_some(),
             has_live_sound: ctx.live.is_some() || timeline.is_live(),
             has_announcement: timeline.overlay().voices_from(next).next().is_some(),
-            has_seek: plan.seek.is_some(),
+            has_jump: plan.jump.is_some(),
         })
     }
 }
@@ -244,14 +244,14 @@ struct SoloOutlook {
     knows_slots: bool,
     has_live_sound: bool,
     has_announcement: bool,
-    /// A seek has yet to be carried out.
-    has_seek: bool,
+    /// A jump has yet to be carried out.
+    has_jump: bool,
 }
 
 impl SoloOutlook {
     /// Whether the plan has to change, which only a leader can do. Otherwise the survivor just follows it, and needs no term of its own.
     fn needs_leader(self) -> bool {
-        let has_unfinished_work = self.has_live_sound || self.has_announcement || self.has_seek;
+        let has_unfinished_work = self.has_live_sound || self.has_announcement || self.has_jump;
         let has_enough_frames = match self.ready_frames {
             0 => false,
             PLANNED_FRAMES.. => true,
@@ -273,7 +273,7 @@ mod tests {
             knows_slots: true,
             has_live_sound: false,
             has_announcement: false,
-            has_seek: false,
+            has_jump: false,
         };
         #[rustfmt::skip]
         let table = [
@@ -284,7 +284,7 @@ mod tests {
             ("the run was never started",  SoloOutlook { knows_slots: false, ..USUAL },                   true),
             ("live sound",                 SoloOutlook { has_live_sound: true, ..USUAL },                 true),
             ("an announcement",            SoloOutlook { has_announcement: true, ..USUAL },               true),
-            ("a seek",                     SoloOutlook { has_seek: true, ..USUAL },                       true),
+            ("a jump",                     SoloOutlook { has_jump: true, ..USUAL },                       true),
         ];
         for (name, outlook, needs_leader) in table {
             assert_eq!(outlook.needs_leader(), needs_leader, "{name}");

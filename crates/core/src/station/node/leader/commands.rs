@@ -78,7 +78,7 @@ impl Leader {
             .changes()
             .map(|(number, change)| (None, number, change));
         let to_do: Vec<_> = self.commands.to_do.drain(..).chain(own).collect();
-        let before = (ctx.session.plan.version(), ctx.session.plan.seek);
+        let before = ctx.session.plan.version();
         let mut buffer = None;
         for (to, number, change) in to_do {
             if self.commands.owed.iter().any(|owed| owed.number == number) {
@@ -110,8 +110,8 @@ impl Leader {
             };
             self.commands.owed.push(owed);
         }
-        if ctx.session.plan.seek.is_some() {
-            self.with_planner(ctx, frames, |planning| planning.finish_seek());
+        if ctx.session.plan.jump.is_some() {
+            self.with_planner(ctx, frames, |planning| planning.finish_jump());
             ctx.publish();
         }
         if ctx.session.plan.queue().state().outgoing.is_some() {
@@ -121,7 +121,7 @@ impl Leader {
         if let Some(edit) = ctx.expired_edit() {
             self.with_planner(ctx, frames, |planning| planning.apply(Op::Expire(edit)));
         }
-        if (ctx.session.plan.version(), ctx.session.plan.seek) != before {
+        if ctx.session.plan.version() != before {
             self.announce_change();
         }
         let beats = &mut self.commands.change_beats;
