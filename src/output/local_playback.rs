@@ -241,6 +241,10 @@ impl ClipPlayer for LocalPlayback {
         self.output.output_latency() + WRITE_AHEAD
     }
 
+    fn fade_lead(&self) -> Duration {
+        self.output.fade_lead()
+    }
+
     fn readiness(&self) -> Sound {
         if self.output.is_silent() {
             Sound::Missing
@@ -260,7 +264,7 @@ impl ClipPlayer for LocalPlayback {
     }
 
     fn schedule_clip(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
-        self.output.mixer().schedule(id, clock, frames);
+        self.output.schedule_clip(id, clock, frames);
     }
 
     fn stop_clip(&mut self, id: TrackId) {

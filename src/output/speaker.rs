@@ -37,6 +37,8 @@ pub(crate) struct SpeakerState {
 pub(crate) trait ClipPlayer {
     /// How long before its start a clip must be scheduled.
     fn lead(&self) -> Duration;
+    /// How long before its start a clip must be scheduled for the music to fade down in full. It is zero without music.
+    fn fade_lead(&self) -> Duration;
     /// Whether the device can play.
     fn readiness(&self) -> Sound;
     /// Opens the device, because something will be played soon.

@@ -32,6 +32,8 @@ const MAX_WAITING: usize = 32;
 pub(crate) struct Context<'a> {
     pub(crate) site: &'a Site,
     pub(crate) speaker: Option<&'a mut dyn ClipPlayer>,
+    /// The room switches its amplifier, and that is not on yet.
+    pub(crate) is_amplifier_off: bool,
     pub(crate) now: Instant,
 }
 
@@ -227,9 +229,10 @@ impl AnnounceService {
         if let Some(speaker) = &cx.speaker {
             let settings = cx.site.presence().speaker;
             protocol.set_playback(Playback {
-                lead: speaker.lead(),
+                lead: speaker.lead().max(speaker.fade_lead()),
                 delay_us: settings.map_or(0, |settings| settings.delay_us),
                 sound: speaker.readiness(),
+                is_amplifier_off: cx.is_amplifier_off,
             });
         }
         protocol

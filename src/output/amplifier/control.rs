@@ -132,6 +132,13 @@ impl Control {
         (progress == Progress::Running).then_some(power)
     }
 
+    pub(super) fn is_on(&self) -> bool {
+        matches!(
+            self.last_call,
+            Some((Power::On, Progress::Succeeded { .. }))
+        )
+    }
+
     pub(super) fn is_off(&self) -> bool {
         matches!(
             self.last_call,

@@ -1,7 +1,7 @@
 //! The switching of a room's amplifier, by a program that the computer's own settings name.
 //!
 //! `control` decides, and `program` runs the program on another thread. Only a [`Power`] passes from one to the other, so nothing that
-//! arrives over the network can reach the program. The sound never waits for it.
+//! arrives over the network can reach the program. The sound never waits for its result.
 
 mod control;
 mod program;
@@ -75,6 +75,11 @@ impl Amplifier {
         }
         let result = self.switch.finish();
         self.report(Power::Off, result)
+    }
+
+    /// Whether the amplifier is known to be on.
+    pub(crate) fn is_on(&self) -> bool {
+        self.control.is_on()
     }
 
     /// The entry for the list of problems, while the amplifier cannot be switched.

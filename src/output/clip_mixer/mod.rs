@@ -9,6 +9,8 @@ mod reader;
 #[cfg(test)]
 pub(super) mod tests;
 
+use std::time::Duration;
+
 use lanradio_core::playout::adaptive::JUMP;
 use lanradio_core::station::mix::{ATTACK, HOLD, MAX_VOICES, Overlay, RELEASE, Voice};
 use lanradio_media::mixer::ducking::Ducking;
@@ -25,6 +27,8 @@ const MAX_CLIPS: usize = 2 * MAX_VOICES;
 const TOLERANCE: i64 = 2;
 /// The most samples that a block gains or loses: 0.6 %, which changes the pitch by a tenth of a semitone.
 const MAX_SLIP: i64 = 6;
+/// How long the music fades down before a clip.
+pub(super) const FADE_DOWN: Duration = FRAME.saturating_mul(ATTACK as u32);
 
 type Block = [f32; FRAME_VALUES];
 
@@ -78,6 +82,21 @@ impl ClipMixer {
         }
     }
 
+    /// Catches up with a clip whose ducking should have begun in the blocks that are already mixed, which end at `until`. Returns when it
+    /// should have begun, and the factor by which the caller must lower the end of those blocks.
+    pub(crate) fn catch_up(&mut self, id: TrackId, until: Instant) -> Option<(Instant, f32)> {
+        let clip = self.clips.iter_mut().find(|clip| clip.id == id)?;
+        let clock = clip.clock?;
+        let from = clock.local(0) - FADE_DOWN;
+        if clip.cursor.is_some() || from >= until {
+            return None;
+        }
+        clip.cursor = Some(samples(clock.shown_us(until)).min(0));
+        let before = self.gain;
+        self.gain = before.min(clip.music_gain());
+        Some((from, self.gain / before))
+    }
+
     /// Fades a clip out with the next block, and lets the music return.
     pub(crate) fn stop(&mut self, id: TrackId) {
         self.clips.retain_mut(|clip| match clip.cursor {
@@ -106,7 +125,7 @@ impl ClipMixer {
             .iter()
             .filter(|clip| clip.end().is_none_or(|end| end + FRAME > from));
         let start = open.filter_map(|clip| Some(clip.clock?.local(0))).min()?;
-        Some(from.max(start - FRAME * ATTACK as u32))
+        Some(from.max(start - FADE_DOWN))
     }
 
     /// Forgets the clips after which the music was back at its full level by `at`.

@@ -66,12 +66,18 @@ fn voice_begins_at_its_sample_and_is_unchanged() {
 fn music_is_ducked_as_in_the_stream_and_untouched_before_and_after() {
     let mut mixer = mixer_with(&tone(1), 0.0);
     let [left, _] = play(&mut mixer, 0..220, MUSIC);
-    for (seconds, db) in [(0.76, -7.5), (1.0, -15.0), (2.5, -15.0), (3.3, -7.5)] {
+    let fade_s = FADE_DOWN.as_secs_f64();
+    for (seconds, db) in [
+        (1.0 - fade_s / 2.0, -7.5),
+        (1.0, -15.0),
+        (2.5, -15.0),
+        (3.3, -7.5),
+    ] {
         let heard = db_at(&left, seconds, MUSIC);
         assert!((heard - db).abs() < 0.7, "{heard} dB at {seconds} s");
     }
     assert!(
-        left[..23_000]
+        left[..((1.0 - fade_s) * 48_000.0) as usize - 1_000]
             .iter()
             .chain(&left[197_000..])
             .all(|value| *value == MUSIC)
@@ -80,6 +86,20 @@ fn music_is_ducked_as_in_the_stream_and_untouched_before_and_after() {
     assert!(!mixer.is_empty());
     mixer.expire(Instant::from_micros(4_100_000));
     assert!(mixer.is_empty());
+}
+
+#[test]
+fn clip_that_is_scheduled_during_its_fade_continues_as_if_it_had_been_in_time() {
+    let packets = tone(1);
+    let mut punctual = mixer_with(&packets, 0.0);
+    assert_eq!(punctual.catch_up(ID, Instant::default() + FRAME), None);
+    let until = Instant::default() + FRAME * 47;
+    play(&mut punctual, 0..47, MUSIC);
+    let mut late = mixer_with(&packets, 0.0);
+    let from = Instant::from_micros(START_US as u64) - FADE_DOWN;
+    assert_eq!(late.catch_up(ID, until), Some((from, punctual.gain)));
+    assert_eq!(late.catch_up(ID, until), None);
+    assert!(play(&mut late, 47..110, MUSIC) == play(&mut punctual, 47..110, MUSIC));
 }
 
 #[test]

@@ -251,6 +251,13 @@ impl DeviceFeed {
         self.servo.handle_missing();
     }
 
+    /// Lowers the queued sound evenly from `at` on, so that it ends at `gain` times its level. The next block must continue from there.
+    pub(crate) fn duck(&mut self, at: Instant, gain: f32) {
+        self.feed.ring.ramp(self.frame_at(at), gain);
+        self.rate.scale(gain);
+        self.reversed_tail = self.reversed_tail.map(|value| value * gain);
+    }
+
     /// The number of the ring's frame that leaves the device at `at`; 0 while the device's clock is not known.
     fn frame_at(&self, at: Instant) -> u64 {
         let missing = self.feed.health.missing.load(Ordering::Relaxed);
@@ -791,6 +798,25 @@ mod tests {
                 device.assert_clicks_at(sounds_at, 1.0);
                 assert!(device.feed.cuts() == 0 && !device.feed.take_underrun());
             }
+        }
+    }
+
+    #[test]
+    fn queued_sound_is_ducked_without_a_step_and_stays_in_place() {
+        for rate in RATES {
+            let (mut device, first) = filled_device(rate);
+            device.feed.duck(first + FRAME * 15, 0.2);
+            for _ in 0..5 {
+                device.write_block(&mut [0.2 * VOLUME; FRAME_VALUES], 0);
+            }
+            device.take(300);
+            for (ms, gain) in [(355, 1.0), (460, 0.6), (560, 0.2), (600, 0.2)] {
+                let heard = device.played[ms * rate as usize / 1_000] / VOLUME;
+                assert!((heard - gain).abs() < 0.01, "{heard} at {ms} ms");
+            }
+            device.assert_smooth(0);
+            let sounds_at = device.play_a_click();
+            device.assert_clicks_at(sounds_at, 1.0);
         }
     }
 

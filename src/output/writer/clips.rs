@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use super::alarm::Alarm;
 use super::{Output, Sink};
-use crate::output::clip_mixer::ClipMixer;
+use crate::output::clip_mixer::{ClipMixer, FADE_DOWN};
 use crate::output::device::feed::Due;
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::site::Channel;
-use lanradio_wire::time::Instant;
-use lanradio_wire::{FRAME, fade};
+use lanradio_wire::time::{ClockMap, Instant};
+use lanradio_wire::{FRAME, TrackId, fade};
 
 /// If the music is this late although it was not paused, filler takes its place.
 const MUSIC_TIMEOUT: Duration = Duration::from_millis(500);
@@ -154,6 +154,27 @@ impl Output {
         &mut self.clips.mixer
     }
 
+    /// Sets when a clip plays, and its length if that is known. Music that a sound device has already queued is ducked too.
+    pub(crate) fn schedule_clip(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
+        let clips = &mut self.clips;
+        clips.mixer.schedule(id, clock, frames);
+        if let Sink::Device(device) = &mut self.sink
+            && clips.flow == Flow::Music
+            && let Some((from, gain)) = clips.mixer.catch_up(id, clips.written_until)
+        {
+            device.duck(from, gain);
+            self.tone.scale(gain);
+        }
+    }
+
+    /// How long before its start a clip must be scheduled for the music to fade down in full. It is zero without music.
+    pub(crate) fn fade_lead(&self) -> Duration {
+        match self.clips.flow {
+            Flow::Music => self.least_latency() + FADE_DOWN,
+            Flow::Nowhere | Flow::Filler => Duration::ZERO,
+        }
+    }
+
     /// Silences the music and the clips until [`Output::end_alarm`].
     pub(crate) fn silence_for_alarm(&mut self, now: Instant) {
         let from = match self.clips.flow {
@@ -283,8 +304,7 @@ mod tests {
     use super::super::tests::output;
     use super::*;
     use crate::output::clip_mixer::tests::tone;
-    use lanradio_wire::TrackId;
-    use lanradio_wire::time::ClockMap;
+    use lanradio_core::station::mix::ATTACK;
 
     fn ms(ms: u64) -> Instant {
         Instant::from_micros(100_000_000 + 1_000 * ms)
@@ -336,10 +356,19 @@ mod tests {
     #[test]
     fn without_music_the_clip_gets_filler_and_then_no_deadline_is_left() {
         let (mut file, blocks) = file();
-        assert_eq!(file.fill_timeout(), Some(ms(500)));
+        assert_eq!(file.fill_timeout(), Some(ms(1_000) - FADE_DOWN));
         run(&mut file, 0..6_000, false);
-        assert_eq!(assert_whole_clip(&blocks), 25 + 102 + 1);
+        assert_eq!(assert_whole_clip(&blocks), ATTACK as usize + 102 + 1);
         assert!(file.fill_timeout().is_none() && file.clips.is_empty());
+    }
+
+    #[test]
+    fn clip_waits_for_a_fade_only_while_there_is_music() {
+        let (mut file, _blocks) = output(Sink::File);
+        run(&mut file, 0..100, true);
+        assert_eq!(file.fade_lead(), FADE_DOWN);
+        run(&mut file, 100..200, false);
+        assert_eq!(file.fade_lead(), Duration::ZERO);
     }
 
     #[test]
@@ -489,7 +518,9 @@ mod tests {
             right
         };
         // At full volume, a boost of 10 dB leaves a third of the level to the middle frequencies.
-        let [flat, boosted] = [0.0, 10.0].map(|db| peak(&play(db, false), 1_000..1_400));
+        let start = FADE_DOWN.as_millis() as usize;
+        let [flat, boosted] =
+            [0.0, 10.0].map(|db| peak(&play(db, false), start + 500..start + 900));
         assert!((0.3..0.35).contains(&(f32::from(boosted) / f32::from(flat))));
         let alarm = play(0.0, true);
         assert!(peak(&alarm, 600..700) > 4_600);

@@ -166,6 +166,7 @@ impl<P: Platform> Services<P> {
     ) -> T {
         let mut cx = announce::Context {
             now: self.now(),
+            is_amplifier_off: self.amplifier.as_ref().is_some_and(|one| !one.is_on()),
             site: &self.site,
             speaker: self
                 .speaker

@@ -205,7 +205,7 @@ fn announcement_and_test_sound_switch_on_before_they_begin() {
     relay.wait(&mut world, On);
     let switched_at = world.now;
     relay.wait(&mut world, Off);
-    assert!(world[hall].clips[0].since(switched_at) > Duration::from_millis(300));
+    assert!(world[hall].clips[0].since(switched_at) > Duration::from_millis(900));
 }
 
 #[test]

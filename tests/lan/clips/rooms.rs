@@ -73,8 +73,8 @@ fn other_rooms_play_bit_for_bit_without_multicast_while_the_leader_and_the_annou
     let starts = [(&rooms[0], "hall"), (&rooms[1], "yard")].map(|(room, name)| {
         assert_eq!(room.wait_nth_event("clip", 2)["state"], "played");
         let start = assert_heard(&lan, name, VOICE_HZ, 5);
-        // The music is ducked from half a second before the voice until two seconds after it.
-        let ducked = start - 27..start + 355;
+        // The music is ducked from 200 ms before the voice until two seconds after it.
+        let ducked = start - 12..start + 355;
         let changed = changed(room, name);
         assert!(changed.iter().all(|n| ducked.contains(n)), "{changed:?}");
         first_frame(room) + start

@@ -184,7 +184,9 @@ impl Clip {
                 failed: failed.collect(),
             });
         }
-        let latest = |start: Instant, one: &Recipient| Some(start.max(one.earliest_start(now)?));
+        let is_live = !self.is_complete;
+        let latest =
+            |start: Instant, one: &Recipient| Some(start.max(one.earliest_start(is_live, now)?));
         let start = self.present(now).try_fold(now, latest);
         if let Some(start) = start {
             self.start = Some(start.min(now + MAX_LEAD));
@@ -243,7 +245,7 @@ impl Clip {
         let offer = Offer {
             clip: self.id,
             to: recipient.peer.process,
-            round: recipient.begin_round(now),
+            round: recipient.begin_round(self.start, now),
             sent_us: now.as_micros(),
             ticket: self.ticket,
             frames,

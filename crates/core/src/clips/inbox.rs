@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::output::RoomEvent;
-use crate::station::mix::{ATTACK, HOLD, MAX_VOICES};
+use crate::station::mix::{HOLD, MAX_VOICES};
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::site::clip::{MAX_FRAMES, Offer, Outcome, Plan, Progress, Sound, State, WINDOW};
 use lanradio_wire::time::{ClockMap, Instant};
@@ -15,8 +15,12 @@ use lanradio_wire::{FRAME, NodeId, TrackId};
 
 /// An announcer may use a turn for this long after it sent the offer that asked for it.
 pub(super) const TURN: Duration = Duration::from_secs(1);
-/// The time allowed for the chosen start to reach a room, including several retransmissions.
-const DELIVERY: Duration = Duration::from_millis(250);
+/// A room keeps a turn this much longer, for a start that was chosen at the last moment and has to be repeated.
+const TURN_MARGIN: Duration = Duration::from_millis(250);
+/// The time allowed for the chosen start to reach a room, including several repetitions. The announcer adds to it on a slow link.
+const DELIVERY: Duration = Duration::from_millis(100);
+/// A room that has to open its device or switch its amplifier on starts no sooner than this, because both may stay mute for a moment.
+const LEAD_IN: Duration = Duration::from_secs(1);
 /// An announcer that has been silent for this long is considered dead.
 const ANNOUNCER_TIMEOUT: Duration = Duration::from_secs(3);
 /// The furthest that a start may lie ahead. A later one would only block the room.
@@ -35,12 +39,14 @@ const TICK: Duration = Duration::from_millis(50);
 /// The state of this room's loudspeaker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Playback {
-    /// The longest time from writing sound to the output until it is heard.
+    /// How long before its start a clip must be scheduled, so that it is whole and any music has faded down.
     pub lead: Duration,
     /// The room plays this much later than the others.
     pub delay_us: i64,
     /// Whether the output can play.
     pub sound: Sound,
+    /// The room switches its amplifier, and that is not on yet.
+    pub is_amplifier_off: bool,
 }
 
 /// The clips for this room.
@@ -57,6 +63,8 @@ pub(super) struct Inbox {
 struct Clip {
     announcer: NodeId,
     heard_at: Instant,
+    /// When the room is awake for this clip.
+    awake_at: Instant,
     /// The latest offer's round.
     round: u32,
     ticket: u32,
@@ -201,9 +209,11 @@ impl Inbox {
             .values()
             .filter(|clip| clip.announcer != announcer);
         let tickets = others.map(|clip| clip.ticket.saturating_add(1));
+        let must_wake = self.playback.sound == Sound::Opening || self.playback.is_amplifier_off;
         let clip = Clip {
             announcer,
             heard_at: now,
+            awake_at: if must_wake { now + LEAD_IN } else { now },
             round: 0,
             ticket: tickets.max().unwrap_or(0),
             frames: None,
@@ -221,7 +231,7 @@ impl Inbox {
         let earliest = self.earliest_start(id, now);
         let clip = self.open.get_mut(&id)?;
         if earliest.is_some() {
-            clip.phase = Phase::HasTurn(now + TURN + DELIVERY);
+            clip.phase = Phase::HasTurn(now + TURN + TURN_MARGIN);
         }
         Some(Progress {
             ticket: clip.ticket,
@@ -239,7 +249,7 @@ impl Inbox {
         if let Phase::Scheduled { .. } = own.phase {
             return None;
         }
-        let soonest = now + DELIVERY + self.playback.lead + FRAME * ATTACK as u32;
+        let soonest = own.awake_at.max(now + DELIVERY + self.playback.lead);
         let soonest = soonest.offset_by(self.playback.delay_us.saturating_neg().max(0));
         let mut earliest = soonest;
         for (other_id, other) in self.open.iter().filter(|(other, _)| **other != id) {

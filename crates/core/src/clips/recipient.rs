@@ -21,6 +21,8 @@ const POLL: Duration = Duration::from_millis(100);
 /// A clip starts after this many measurements of the speaker's clock, which are taken [`PROBE`] apart.
 const MIN_SAMPLES: u32 = 8;
 const PROBE: Duration = Duration::from_millis(10);
+/// The most that a start is postponed for a slow link. A live clip always gets this much, since each of its packets can be held up.
+const MAX_ALLOWANCE: Duration = Duration::from_millis(650);
 /// A speaker that has not answered for this long is not waited for.
 const ABSENT_AFTER: Duration = Duration::from_secs(2);
 /// The size limit for the packets in one datagram, including their length fields. A larger packet travels alone.
@@ -36,6 +38,8 @@ pub(super) struct Recipient {
     answered_round: u32,
     /// When the first of the unanswered offers was sent.
     asked_at: Option<Instant>,
+    /// The longest wait for an answer so far, whether datagrams were slow or lost.
+    longest_wait: Duration,
     /// The speaker's latest state, and the send time of the offer that it answers.
     state: Option<(State, Instant)>,
     clock: ClockFilter,
@@ -51,6 +55,7 @@ impl Recipient {
             data_round: 0,
             answered_round: 0,
             asked_at: None,
+            longest_wait: Duration::ZERO,
             state: None,
             clock: ClockFilter::default(),
             samples: 0,
@@ -65,6 +70,8 @@ impl Recipient {
             return;
         }
         self.answered_round = status.round;
+        let wait = self.silence(arrived).max(arrived.since(offered));
+        self.longest_wait = self.longest_wait.max(wait);
         self.asked_at = None;
         self.state = Some((status.state, offered));
         self.clock.handle_sample(&Sample {
@@ -76,16 +83,17 @@ impl Recipient {
         });
         self.samples = self.samples.saturating_add(1);
         if status.round == self.round {
-            let lacks_start = has_start && self.progress().is_some_and(|known| !known.is_scheduled);
-            let is_urgent = lacks_start || self.samples < MIN_SAMPLES;
+            let is_urgent = has_start && self.lacks_start() || self.samples < MIN_SAMPLES;
             self.next_round = arrived + if is_urgent { PROBE } else { POLL };
         }
     }
 
-    /// Begins a round that ends in an offer, and returns its number.
-    pub(super) fn begin_round(&mut self, now: Instant) -> u32 {
+    /// Begins a round that ends in an offer, and returns its number. A `start` that is still ahead is repeated quickly until the speaker
+    /// confirms it.
+    pub(super) fn begin_round(&mut self, start: Option<Instant>, now: Instant) -> u32 {
         self.round += 1;
-        self.next_round = now + RETRY;
+        let is_urgent = start.is_some_and(|start| now < start) && self.lacks_start();
+        self.next_round = now + if is_urgent { PROBE } else { RETRY };
         self.asked_at.get_or_insert(now);
         self.round
     }
@@ -127,13 +135,19 @@ impl Recipient {
         messages
     }
 
-    /// The earliest start that the speaker accepts, on this node's clock; `None` unless the clip has its turn there.
-    pub(super) fn earliest_start(&self, now: Instant) -> Option<Instant> {
+    /// The earliest start that the speaker accepts and can learn of in time, on this node's clock; `None` unless the clip has its turn
+    /// there.
+    pub(super) fn earliest_start(&self, is_live: bool, now: Instant) -> Option<Instant> {
         let age = now.since(self.state?.1);
         let earliest_us = self.progress()?.earliest_us?;
         let offset_us = self.clock.estimate(now)?.offset_us;
         let earliest = Instant::from_micros((earliest_us as f64 - offset_us) as u64);
-        (age < TURN && self.samples >= MIN_SAMPLES).then_some(earliest + age)
+        let allowance = if is_live {
+            MAX_ALLOWANCE
+        } else {
+            self.longest_wait.min(MAX_ALLOWANCE)
+        };
+        (age < TURN && self.samples >= MIN_SAMPLES).then_some(earliest + age + allowance)
     }
 
     /// Translates a start on this node's clock to the speaker's.
@@ -188,5 +202,9 @@ impl Recipient {
             process: self.peer.process,
             outcome: self.outcome(),
         }
+    }
+
+    fn lacks_start(&self) -> bool {
+        self.progress().is_some_and(|known| !known.is_scheduled)
     }
 }

@@ -33,6 +33,8 @@ struct Host {
 struct Heard {
     packets: Vec<Vec<u8>>,
     clock: Option<ClockMap>,
+    /// How long before its start the clip was first scheduled.
+    notice_us: Option<i64>,
     /// In true time.
     began: Vec<u64>,
     ended: Vec<(Outcome, u64)>,
@@ -45,6 +47,8 @@ struct World {
     /// Datagrams in flight as sender, receiver and message, keyed by arrival time and a random tie-breaker.
     in_flight: BTreeMap<(u64, u64), (usize, usize, Message)>,
     loss_percent: u64,
+    /// Datagrams to the last host are held back until the next multiple of this time, as by an access point for a station that sleeps.
+    wakes_every_us: u64,
     random: Random,
     /// The number of datagrams with audio packets that were sent to each host.
     data_to: Vec<usize>,
@@ -92,6 +96,7 @@ impl World {
             now: 0,
             in_flight: BTreeMap::new(),
             loss_percent,
+            wakes_every_us: 1,
             random,
             data_to: vec![0; hosts],
         }
@@ -165,7 +170,10 @@ impl World {
                     match event {
                         RoomEvent::Prepare => {}
                         RoomEvent::Packets(packets) => heard.packets.extend(packets),
-                        RoomEvent::Schedule { clock, .. } => heard.clock = Some(clock),
+                        RoomEvent::Schedule { clock, .. } => {
+                            heard.clock = Some(clock);
+                            heard.notice_us.get_or_insert(-clock.shown_us(now));
+                        }
                         RoomEvent::Began => heard.began.push(self.now),
                         RoomEvent::Ended(outcome) => heard.ended.push((outcome, self.now)),
                     }
@@ -188,10 +196,11 @@ impl World {
                 0 | 1 => 20_000,
                 _ => 600,
             };
-            let key = (
-                self.now + self.random.within(200..=longest),
-                self.random.bits(),
-            );
+            let mut at = self.now + self.random.within(200..=longest);
+            if to == self.hosts.len() - 1 {
+                at = at.next_multiple_of(self.wakes_every_us);
+            }
+            let key = (at, self.random.bits());
             if self.random.within(0..=99) >= self.loss_percent {
                 self.in_flight.insert(key, (from, to, message.clone()));
             }
@@ -286,6 +295,69 @@ fn addressed_rooms_play_once_and_within_a_millisecond_despite_loss() {
     }
 }
 
+/// A loudspeaker that is ready, and needs this many ms of notice.
+fn speaker(lead_ms: u64) -> Playback {
+    Playback {
+        lead: Duration::from_millis(lead_ms),
+        ..Playback::default()
+    }
+}
+
+/// Announces a recording to rooms with these loudspeakers, and checks that each gets the notice that it needs. Returns the start in ms.
+#[track_caller]
+fn start_ms(mut world: World, speakers: [Playback; 2]) -> i64 {
+    for (room, playback) in (1..).zip(speakers) {
+        world.hosts[room].clips.set_playback(playback);
+    }
+    world.announce(0, A, &[1, 2], 100, true);
+    world.run(SECOND / 20);
+    for (room, playback) in (1..).zip(speakers) {
+        let awake = speaker(playback.lead.as_millis() as u64);
+        world.hosts[room].clips.set_playback(awake);
+    }
+    world.run(8 * SECOND);
+    for (room, playback) in (1..).zip(speakers) {
+        world.assert_played_once(room, A, 100);
+        let notice_us = world.hosts[room].heard[&A].notice_us.unwrap();
+        assert!(notice_us >= playback.lead.as_micros() as i64, "{notice_us}");
+    }
+    (world.now as i64 - world.position_us(1, A)) / 1_000
+}
+
+#[test]
+fn clip_starts_as_soon_as_the_slowest_room_can_play_it() {
+    for lead_ms in [340, 700] {
+        let start_ms = start_ms(World::new(3, 0, 1), [speaker(120), speaker(lead_ms)]);
+        assert!(start_ms < lead_ms as i64 + 260, "{start_ms}");
+    }
+}
+
+#[test]
+fn room_with_a_lossy_or_slow_link_learns_of_the_start_in_time() {
+    for seed in 0..40 {
+        start_ms(World::new(3, 20, seed), [speaker(340); 2]);
+        let mut world = World::new(3, 0, seed);
+        world.wakes_every_us = 100_000 + 5_000 * seed;
+        start_ms(world, [speaker(340); 2]);
+    }
+}
+
+#[test]
+fn room_that_has_to_wake_up_gets_a_second() {
+    let opening = Playback {
+        sound: Sound::Opening,
+        ..speaker(340)
+    };
+    let switching = Playback {
+        is_amplifier_off: true,
+        ..speaker(340)
+    };
+    for waking in [opening, switching] {
+        let start_ms = start_ms(World::new(3, 0, 1), [speaker(340), waking]);
+        assert!((1_000..1_150).contains(&start_ms), "{start_ms}");
+    }
+}
+
 #[test]
 fn a_delay_shifts_the_clip_and_a_negative_one_postpones_the_start() {
     let mut world = World::new(4, 0, 1);
@@ -371,6 +443,7 @@ fn a_microphone_plays_while_it_records_and_ends_when_its_computer_dies() {
                 .extend(A, packets(k..k + 1), k == 399 && !dies);
         }
         assert!(world.position_us(1, A) > 6_500_000 && world.spread_us(&[1, 2], A) < 1_000);
+        assert!(world.hosts[1].heard[&A].notice_us > Some(700_000));
         world.hosts[0].is_up = !dies;
         world.run(5 * SECOND);
         if dies {

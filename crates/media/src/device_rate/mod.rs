@@ -94,6 +94,13 @@ impl DeviceRate {
         &self.out[..made.min(2 * tail)]
     }
 
+    /// Multiplies the input that is still in the filter by `gain`.
+    pub fn scale(&mut self, gain: f32) {
+        for sample in self.input.as_flattened_mut() {
+            *sample *= gain;
+        }
+    }
+
     /// Discards the filter's contents.
     pub fn reset(&mut self) {
         self.input.as_flattened_mut().fill(0.0);

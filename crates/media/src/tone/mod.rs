@@ -94,6 +94,16 @@ impl Tone {
         self.active.as_ref().map_or(1.0, Filters::boost)
     }
 
+    /// Continues as if all sound so far had been multiplied by `gain`.
+    pub fn scale(&mut self, gain: f32) {
+        if let Some(Filters { bass, treble, .. }) = &mut self.active {
+            let states = bass.states.iter_mut().chain(&mut treble.states);
+            for state in states.flatten() {
+                *state *= gain;
+            }
+        }
+    }
+
     /// Shapes a block of about 20 ms, which has already been multiplied by `volume`.
     pub fn apply(&mut self, samples: &mut [f32], volume: f32) {
         self.active.take_if(|filters| filters.is_flat());

@@ -218,3 +218,21 @@ fn silence_reaches_zero_without_denormal_numbers() {
         );
     }
 }
+
+#[test]
+fn scaled_tone_continues_as_if_the_sound_had_always_been_quieter() {
+    let second_block = |first_gain: f32| {
+        let block = |gain: f32| -> Vec<f32> {
+            let wave = (0..1_920).map(|n| 0.1 * gain * (n as f32 * 0.03).sin());
+            wave.collect()
+        };
+        let mut tone = Tone::default();
+        tone.set(10.0, -10.0);
+        tone.apply(&mut block(first_gain), 1.0);
+        tone.scale(0.25 / first_gain);
+        let mut second = block(0.25);
+        tone.apply(&mut second, 1.0);
+        second
+    };
+    assert!(second_block(1.0) == second_block(0.25));
+}

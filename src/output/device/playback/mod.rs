@@ -182,6 +182,13 @@ impl SoundDevice {
         }
     }
 
+    /// Lowers the sound that was written for `at` and later, so that it ends at `gain` times its level.
+    pub(crate) fn duck(&mut self, at: Instant, gain: f32) {
+        if let Some(open) = &mut self.open {
+            open.duck(at, gain);
+        }
+    }
+
     /// Fades out, because the next block will come only after the device has run out of sound.
     pub fn interrupt(&mut self) {
         if let Some(open) = &mut self.open {

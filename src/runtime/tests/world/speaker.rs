@@ -157,6 +157,10 @@ impl ClipPlayer for RecordingSpeaker {
         Duration::from_millis(120)
     }
 
+    fn fade_lead(&self) -> Duration {
+        Duration::ZERO
+    }
+
     fn readiness(&self) -> Sound {
         match self.0.borrow().room.device() {
             Some(id) if !DEVICES.contains(&id) => Sound::Missing,
