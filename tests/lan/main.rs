@@ -4,6 +4,7 @@
 //! of its own.
 //!
 //! * `network`, `takeover`, `repair`: what is on the wire and what is heard, between network namespaces
+//! * `controls`: what rooms, recordings and other players hear around a skip
 //! * `unicast`: rooms whose multicast is blocked, lossy or bursty
 //! * `wifi`: links that roam, stall or are slow, beside Snapcast
 //! * `resident`: power cuts, songs on disk, and disks that fail
@@ -33,6 +34,7 @@
 mod apps;
 mod boxes;
 mod clips;
+mod controls;
 mod friends;
 mod insync;
 mod interop;

@@ -12,6 +12,7 @@ mod judge;
 mod lines;
 mod run;
 mod scene;
+mod skips;
 
 use nix::sys::signal::Signal;
 
