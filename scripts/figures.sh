@@ -68,7 +68,7 @@ evict_program
 
 step lan_tests figures
 step cargo test --workspace --locked --profile optimised --lib --test files figures:: -- --ignored --test-threads=1
-step cargo bench --locked --bench figures -- snapcast resident idle unicast hour memory sync skip waits announce microphone device edits library timetable
+step cargo bench --locked --bench figures -- snapcast resident idle unicast hour memory sync controls waits microphone device edits library timetable
 
 cargo bench --quiet --locked --bench figures -- page "$run" >"$target/measurements.md"
 cp "$target/measurements.md" docs/design/measurements.md

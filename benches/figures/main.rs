@@ -16,7 +16,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a scene that cannot measure panics")]
 
-mod announce;
+mod controls;
 mod device;
 mod ear;
 mod edits;
@@ -30,8 +30,9 @@ mod music;
 mod page;
 mod pairs;
 mod queue;
+mod radio;
+mod remote;
 mod resident;
-mod skip;
 mod snapcast;
 mod sync;
 mod systems;
@@ -47,7 +48,7 @@ type Scene = fn() -> Vec<Figure>;
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/design/measurements.md");
 
-const SCENES: [(&str, Scene); 16] = [
+const SCENES: [(&str, Scene); 15] = [
     ("snapcast", snapcast::scene),
     ("resident", resident::scene),
     ("idle", idle::scene),
@@ -55,9 +56,8 @@ const SCENES: [(&str, Scene); 16] = [
     ("hour", hour::scene),
     ("memory", memory::scene),
     ("sync", sync::scene),
-    ("skip", skip::scene),
+    ("controls", controls::scene),
     ("waits", waits::scene),
-    ("announce", announce::scene),
     ("microphone", microphone::scene),
     ("device", device::scene),
     ("queue", queue::scene),

@@ -1,151 +1,81 @@
-//! lanradio, and MPD with Snapcast, behind one interface: a sender, a room on another host, and commands from that room.
+//! lanradio, and MPD with Snapcast, set up alike: a sender, and a room with a sound device on another host.
 //!
-//! Both have a buffer of 500 ms. The music is in the network's folder `music`.
+//! Both have a buffer of 500 ms. Their library is the network's folder `music`, and they start to play its folder `queue`.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
-use testkit::{Lan, Process, TIMEOUT, binary, on, require, run, wait_until};
+use testkit::sound_server::Server;
+use testkit::{Lan, Process, binary, on, require, run, wait_until};
 
-use crate::ear::{Ear, Pitch};
+use crate::ear::{Ear, Onset, Pitch};
+use crate::pairs;
+use crate::remote::{
+    self, Action, HTTP_PORT, Interface, MPD_PORT, ROOM, ROOM_NAME, Remote, SENDER,
+};
 use crate::snapcast::without_avahi;
 
 pub(crate) const PEER: &str = "MPD with Snapcast";
-const SENDER: usize = 0;
-const ROOM: usize = 1;
+const SINK: &str = "lr";
+const SNAPCAST_PORT: u16 = 1704;
+/// The mock radio has a private address, which no proxy can reach.
+const ALLOW_PRIVATE: &str = "--allow-private-addresses";
+const NO_PROXY: [(&str, &str); 2] = [("no_proxy", "*"), ("NO_PROXY", "*")];
 
-/// What a system starts with.
-pub(crate) struct Setup<'a> {
-    /// The files in `music` that it queues. The first begins to play.
-    pub(crate) queue: &'a [&'a str],
-    /// Whether `music` has a folder `library`.
-    pub(crate) has_library: bool,
-    /// Changes the environment of the program that reads the files.
-    pub(crate) adjust: &'a dyn Fn(&mut Command),
+/// Changes the environment of the program that reads the files.
+pub(crate) type Adjust<'a> = &'a dyn Fn(&mut Command);
+
+/// A running sender and its room. The network needs two hosts.
+pub(crate) struct System<'a> {
+    pub(crate) remote: Remote<'a>,
+    /// What the room's device plays.
+    pub(crate) ear: Ear,
+    pub(crate) is_peer: bool,
+    _processes: Vec<Process>,
+    _sound_server: Server,
 }
 
-/// A command that changes the sound.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Action<'a> {
-    Next,
-    Previous,
-    Seek(Duration),
-    /// Plays the first song of the queue.
-    PlayFirst,
-    /// Plays the library's WAV file of this name.
-    PlayNow(&'a str),
-}
-
-/// A running sender and its room.
-pub(crate) trait System {
-    /// What the room plays.
-    fn ear(&self) -> &Ear;
-
-    /// Sends a command without waiting for its response.
-    fn send(&self, action: Action<'_>) -> BufReader<TcpStream>;
-
-    /// The time in ms from a command to `pitch`; `None` if that is not heard within `limit`.
-    fn delay_ms(&self, action: Action<'_>, pitch: Pitch, limit: Duration) -> Option<f64> {
-        let asked = Instant::now();
-        let mut response = self.send(action);
-        let delay = self.ear().delay_ms(pitch, asked, limit)?;
-        let status = read_line(&mut response);
-        let is_success = status.starts_with("HTTP/1.1 200") || status.starts_with("OK");
-        assert!(is_success, "{action:?}: {status}");
-        Some(delay)
-    }
-}
-
-/// Runs `measure` on lanradio, and then on MPD with Snapcast. The network needs two hosts.
-pub(crate) fn measure_both<T>(
-    lan: &Lan,
-    setup: &Setup<'_>,
-    measure: impl Fn(&dyn System) -> T,
-) -> [T; 2] {
-    let ours = measure(&Lanradio::start(lan, setup));
-    let theirs = measure(&Mpd::start(lan, setup));
-    [ours, theirs]
-}
-
-struct Lanradio<'a> {
-    lan: &'a Lan,
-    ear: Ear,
-    first_song: Value,
-    _sender: Process,
-}
-
-impl<'a> Lanradio<'a> {
-    fn start(lan: &'a Lan, setup: &Setup<'_>) -> Lanradio<'a> {
-        let mut listen = on(&lan.hosts[ROOM], binary());
-        listen.args(["listen", "--output", "-"]);
-        let ear = Ear::start(listen);
-        let mut send = on(&lan.hosts[SENDER], binary());
-        send.current_dir(lan.path("music"))
-            .arg("send")
-            .args(setup.queue);
-        if setup.has_library {
-            send.args(["--library", "library"]);
-        }
-        let sender = Process::spawn_logged(send, &lan.dir, "sender", setup.adjust);
-        ear.hear(Pitch::Low, 1);
-        let queue = lan.run(ROOM, "queue --json").exits(0).stdout;
-        let queue: Value = serde_json::from_slice(&queue).unwrap();
-        Lanradio {
-            lan,
-            ear,
-            first_song: queue["songs"][0]["id"].clone(),
-            _sender: sender,
-        }
-    }
-}
-
-impl System for Lanradio<'_> {
-    fn ear(&self) -> &Ear {
-        &self.ear
+impl<'a> System<'a> {
+    pub(crate) fn lanradio(lan: &'a Lan, interface: Interface, adjust: Adjust<'_>) -> System<'a> {
+        let server = Server::start_with(&[SINK]);
+        let listen = [
+            "env",
+            "no_proxy=*",
+            "NO_PROXY=*",
+            binary(),
+            "listen",
+            "--name",
+            ROOM_NAME,
+            ALLOW_PRIVATE,
+        ];
+        let room = pairs::play(lan, ROOM, &server, SINK, &listen);
+        let mut command = on(&lan.hosts[SENDER], binary());
+        command.args("listen --name sender --output null --mpd --library".split(' '));
+        command.args([&lan.path("music"), ALLOW_PRIVATE]);
+        // Tests turn levelling off, but its survey is part of the wait.
+        command.env_remove("LANRADIO_NO_LOUDNESS").envs(NO_PROXY);
+        let sender = Process::spawn_logged(command, &lan.dir, "sender", adjust);
+        wait_for_ports(lan, [HTTP_PORT, MPD_PORT]);
+        wait_until("the library's scan", || {
+            let library = remote::http(lan, SENDER, "GET /api/v1/library", &[]).finish();
+            let library: Value = serde_json::from_str(&library).unwrap();
+            library["songs"].as_u64() > Some(0) && library["scanning"] == false
+        });
+        remote::post(lan, SENDER, "enqueue", &json!({ "folder": "queue" })).finish();
+        System::of(Remote { lan, interface }, vec![room, sender], server)
     }
 
-    fn send(&self, action: Action<'_>) -> BufReader<TcpStream> {
-        let (route, body) = match action {
-            Action::Next => ("next", json!({})),
-            Action::Previous => ("previous", json!({})),
-            Action::Seek(to) => ("seek", json!({ "to_ms": to.as_secs() * 1_000 })),
-            Action::PlayFirst => ("play", json!({ "song": self.first_song })),
-            Action::PlayNow(name) => ("enqueue", json!({ "find": name, "when": "now" })),
-        };
-        // The node that gets this request encodes the song, so the room would have to fetch the file first.
-        let node = if matches!(action, Action::PlayNow(_)) {
-            SENDER
-        } else {
-            ROOM
-        };
-        let (host, length) = (self.lan.hosts[node].ip, body.to_string().len());
-        let request = format!(
-            "POST /api/v1/{route} HTTP/1.1\r\nHost: {host}\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n{body}"
-        );
-        let mut stream = connect(self.lan, node, 7777).unwrap();
-        stream.write_all(request.as_bytes()).unwrap();
-        BufReader::new(stream)
-    }
-}
-
-struct Mpd<'a> {
-    lan: &'a Lan,
-    ear: Ear,
-    _servers: [Process; 2],
-}
-
-impl<'a> Mpd<'a> {
-    fn start(lan: &'a Lan, setup: &Setup<'_>) -> Mpd<'a> {
+    pub(crate) fn peer(lan: &'a Lan, adjust: Adjust<'_>) -> System<'a> {
         for program in ["mpd", "snapserver", "snapclient"] {
             require(program);
         }
         let [music, database, pipe, settings] =
             ["music", "database", "pipe", "mpd.conf"].map(|name| lan.path(name));
-        _ = fs::remove_file(&pipe);
+        for stale in [&database, &pipe] {
+            _ = fs::remove_file(stale);
+        }
         run(Command::new("mkfifo").arg(&pipe));
         let text = format!(
             r#"music_directory "{music}"
@@ -165,69 +95,52 @@ impl<'a> Mpd<'a> {
         snapserver.arg(format!("--server.datadir={}", lan.dir.display()));
         snapserver.arg(format!("--stream.source=pipe://{pipe}?name=default"));
         let mut mpd = on(&lan.hosts[SENDER], "mpd");
-        mpd.args(["--no-daemon", &settings]);
-        let servers = [
+        mpd.args(["--no-daemon", &settings]).envs(NO_PROXY);
+        let mut processes = vec![
             Process::spawn_logged(snapserver, &lan.dir, "snapserver", without_avahi),
-            Process::spawn_logged(mpd, &lan.dir, "mpd", setup.adjust),
+            Process::spawn_logged(mpd, &lan.dir, "mpd", adjust),
         ];
-        for port in [1704, 6600] {
-            wait_until("the servers listen", || {
-                connect(lan, SENDER, port).is_some()
-            });
+        wait_for_ports(lan, [SNAPCAST_PORT, MPD_PORT]);
+        wait_until("the library's scan", || {
+            !remote::mpd(lan, "status").finish().contains("updating_db")
+        });
+        for line in ["add queue", "play"] {
+            remote::mpd(lan, line).finish();
         }
-        // MPD refuses a song until it has scanned it.
-        let additions = setup.queue.iter().map(|name| format!("add {name}"));
-        for line in additions.chain(["play".into()]) {
-            wait_until(&line, || {
-                read_line(&mut send_to_mpd(lan, &line)).starts_with("OK")
-            });
+        let server = Server::start_with(&[SINK]);
+        let sender = lan.hosts[SENDER].ip.to_string();
+        let snapclient = ["snapclient", "-h", &sender, "--player", "alsa"];
+        processes.push(pairs::play(lan, ROOM, &server, SINK, &snapclient));
+        let interface = Interface::Mpd;
+        System {
+            is_peer: true,
+            ..System::of(Remote { lan, interface }, processes, server)
         }
-        let mut client = on(&lan.hosts[ROOM], "snapclient");
-        client.args(["--player", "file", "--logsink", "null", "-h"]);
-        client.arg(lan.hosts[SENDER].ip.to_string());
-        Mpd {
-            lan,
-            ear: Ear::start(client),
-            _servers: servers,
+    }
+
+    /// Gives a command that leads to `pitch`. `None` if that is not heard within `limit`.
+    pub(crate) fn onset(&self, action: Action<'_>, pitch: Pitch, limit: Duration) -> Option<Onset> {
+        let sent = self.remote.send(action);
+        let onset = self.ear.onset(pitch, sent.at, limit);
+        sent.finish();
+        onset
+    }
+
+    fn of(remote: Remote<'a>, processes: Vec<Process>, server: Server) -> System<'a> {
+        let mut parec = server.client("parec");
+        parec.args(["-d", &format!("{SINK}.monitor"), "--latency-msec=10"]);
+        parec.args("--raw --format=s16le --rate=48000 --channels=2".split(' '));
+        System {
+            remote,
+            ear: Ear::start(parec),
+            is_peer: false,
+            _processes: processes,
+            _sound_server: server,
         }
     }
 }
 
-impl System for Mpd<'_> {
-    fn ear(&self) -> &Ear {
-        &self.ear
-    }
-
-    fn send(&self, action: Action<'_>) -> BufReader<TcpStream> {
-        let line = match action {
-            Action::Next => "next".into(),
-            Action::Previous => "previous".into(),
-            Action::Seek(to) => format!("seekcur {}", to.as_secs()),
-            Action::PlayFirst => "play 0".into(),
-            Action::PlayNow(name) => {
-                format!("command_list_begin\nadd library/{name}.wav 0\nplay 0\ncommand_list_end")
-            }
-        };
-        send_to_mpd(self.lan, &line)
-    }
-}
-
-fn send_to_mpd(lan: &Lan, line: &str) -> BufReader<TcpStream> {
-    let mut stream = BufReader::new(connect(lan, SENDER, 6600).unwrap());
-    assert!(read_line(&mut stream).starts_with("OK MPD"));
-    let line = format!("{line}\n");
-    stream.get_mut().write_all(line.as_bytes()).unwrap();
-    stream
-}
-
-/// Connects from the room's computer to a port of `host`.
-fn connect(lan: &Lan, host: usize, port: u16) -> Option<TcpStream> {
-    let address = (lan.hosts[host].ip, port);
-    let stream = lan.hosts[ROOM].enter(move || TcpStream::connect(address).ok())?;
-    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-    Some(stream)
-}
-
-fn read_line(stream: &mut impl BufRead) -> String {
-    stream.lines().next().unwrap().unwrap()
+fn wait_for_ports(lan: &Lan, ports: [u16; 2]) {
+    let is_open = |port| remote::connect(lan, SENDER, port).is_some();
+    wait_until("the servers listen", || ports.into_iter().all(is_open));
 }
