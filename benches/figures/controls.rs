@@ -1,7 +1,7 @@
 //! The delay of every control on a sound device, through each interface, with a short and a long queue, beside MPD with Snapcast.
 //!
-//! The music is arranged so that each command changes the pitch. A queue begins with four short songs. The rest last an hour each, so
-//! that nothing far down the queue is encoded in advance.
+//! The music is arranged so that each command changes the pitch. A queue begins with four short songs. Each far song lasts an hour, and
+//! so does the one before it, so that none is encoded in advance.
 
 use std::fs;
 use std::thread::sleep;
@@ -136,16 +136,21 @@ fn write_music(lan: &Lan, songs: usize) {
         );
     }
     let long = music::write_long(&lan.dir, 60, FAR_MINUTE);
+    let filler = lan.dir.join("filler.wav");
+    music::write_tones(&filler, &[Low], 180);
+    let far = far_songs(songs);
     for position in SHORT.len()..songs {
-        let name = format!("queue/{position:04}.mp3");
-        if far_songs(songs).contains(&position) {
+        let name = format!("queue/{position:04}");
+        if far.contains(&position) {
             // A file of its own shares no encoding with the others.
             music::ffmpeg(
                 &lan.dir,
-                &format!("-i long.mp3 -c copy -metadata comment={position} music/{name}"),
+                &format!("-i long.mp3 -c copy -metadata comment={position} music/{name}.mp3"),
             );
+        } else if far.contains(&(position + 1)) {
+            fs::hard_link(&long, path(name + ".mp3")).unwrap();
         } else {
-            fs::hard_link(&long, path(name)).unwrap();
+            fs::hard_link(&filler, path(name + ".wav")).unwrap();
         }
     }
     for (number, (name, pitch)) in PICKS.into_iter().enumerate() {
@@ -154,7 +159,7 @@ fn write_music(lan: &Lan, songs: usize) {
     fs::write(lan.path(VOICE), wav(48_000, &tone(300, High.hz()), &[])).unwrap();
 }
 
-/// The first positions of the songs that are played from far away. At least an hour of music lies between two of them.
+/// The first positions of the songs that are played from far away.
 fn far_songs(songs: usize) -> [usize; ROUNDS] {
     std::array::from_fn(|round| SHORT.len() + (songs - SHORT.len()) * (round + 1) / ROUNDS - 1)
 }
