@@ -4,11 +4,12 @@
 
 use std::fs;
 use std::process::Command;
+use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use testkit::sound_server::Server;
-use testkit::{Lan, Process, binary, on, require, run, wait_until};
+use testkit::{Lan, Process, binary, on, require, run, wait_until, wait_until_within};
 
 use crate::ear::{Ear, Onset, Pitch};
 use crate::pairs;
@@ -20,6 +21,8 @@ use crate::snapcast::without_avahi;
 pub(crate) const PEER: &str = "MPD with Snapcast";
 const SINK: &str = "lr";
 const SNAPCAST_PORT: u16 = 1704;
+/// MPD scans at idle priority, so any other work on the machine holds it up.
+const MPD_SCAN_LIMIT: Duration = Duration::from_secs(600);
 /// The mock radio has a private address, which no proxy can reach.
 const ALLOW_PRIVATE: &str = "--allow-private-addresses";
 const NO_PROXY: [(&str, &str); 2] = [("no_proxy", "*"), ("NO_PROXY", "*")];
@@ -101,7 +104,8 @@ impl<'a> System<'a> {
             Process::spawn_logged(mpd, &lan.dir, "mpd", adjust),
         ];
         wait_for_ports(lan, [SNAPCAST_PORT, MPD_PORT]);
-        wait_until("the library's scan", || {
+        wait_until_within(MPD_SCAN_LIMIT, "the library's scan", || {
+            sleep(Duration::from_millis(100));
             !remote::mpd(lan, "status").finish().contains("updating_db")
         });
         for line in ["add queue", "play"] {
