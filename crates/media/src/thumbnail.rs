@@ -22,6 +22,8 @@ use crate::picture::Picture;
 pub const MAX_SIDE: u32 = 1_024;
 /// The most pixels of a picture that is scaled. Shops deliver up to 4,000 by 4,000.
 const MAX_PIXELS: u64 = 4_096 * 4_096;
+/// The longest side of such a picture. Scaling takes memory for each column, however few rows there are.
+const MAX_SOURCE_SIDE: u32 = 8_192;
 /// The most bytes that those pixels may take, and the most that a decoder may allocate for anything else.
 const MAX_DECODED_BYTES: u64 = 64 << 20;
 const JPEG_QUALITY: u8 = 80;
@@ -53,6 +55,8 @@ fn decode(picture: &Picture, side: u32) -> Option<(RgbaImage, Orientation)> {
     let mut reader = reader.with_guessed_format().ok()?;
     let mut limits = Limits::default();
     limits.max_alloc = Some(MAX_DECODED_BYTES);
+    limits.max_image_width = Some(MAX_SOURCE_SIDE);
+    limits.max_image_height = Some(MAX_SOURCE_SIDE);
     reader.limits(limits);
     let mut decoder = reader.into_decoder().ok()?;
     let (width, height) = decoder.dimensions();
@@ -165,6 +169,7 @@ mod tests {
         }
         let line = encode(flag(500, 1), ImageFormat::Png);
         assert_eq!(scaled(&line, 20).unwrap().1.dimensions(), (20, 1));
+        assert!(scaled(&encode(flag(8_193, 1), ImageFormat::Png), 20).is_none());
     }
 
     #[test]
