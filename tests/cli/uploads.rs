@@ -168,7 +168,10 @@ fn partial_upload_leaves_no_file_even_if_the_node_is_killed() {
     let half = begin(api(&studio), "PUT /half.wav", &file, file.len() / 2);
     let held = || {
         let open = fs::read_dir(format!("/proc/{}/fd", listener.pid())).unwrap();
-        let targets = open.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
+        // An empty file may be between its creation and the removal of its name.
+        let paths = open.filter_map(|file| Some(file.ok()?.path()));
+        let written = paths.filter(|path| fs::metadata(path).is_ok_and(|file| file.len() > 0));
+        let targets = written.filter_map(|path| fs::read_link(path).ok());
         targets
             .filter(|target| target.starts_with(studio.path("spool")))
             .count()
