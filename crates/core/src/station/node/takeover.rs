@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::flow::{Cause, Takeover};
 use super::follower::Follower;
 use super::leader::{Leader, Phase};
-use super::{Event, LEASE, NodeContext};
+use super::{Event, HORIZON_FRAMES, LEASE, NodeContext};
 use crate::station::clock::StationClock;
 use crate::station::flaws::Flaw;
 use crate::station::pacing::Pacer;
@@ -61,6 +61,9 @@ pub(super) fn succeed(
     ctx.rescue_edits();
     let clock = inherit_clock(follower, ctx, takeover.first);
     let first = first_frame(follower, ctx, clock, takeover.first);
+    if first < takeover.first {
+        ctx.session.history.forget_after(first.minus(1));
+    }
     // Covers have replaced live sound with music from the old leader's last frame on.
     let may_have_covered = cause != Cause::HandedOver && first == takeover.first;
     let last_live = follower.highest().filter(|_| may_have_covered);
@@ -98,7 +101,8 @@ pub(super) fn succeed(
     leader
 }
 
-/// The frame with which a successor begins. That is `unseen`, the one after the last that it has seen, unless that is long over.
+/// The frame with which a successor begins. That is `unseen`, the one after the last that it has seen, unless that is long over or far
+/// from due.
 fn first_frame(
     follower: &Follower,
     ctx: &NodeContext,
@@ -119,6 +123,14 @@ fn first_frame(
     let in_time = Pacer::resume(clock, run, follower.buffer, first)
         .due(ctx.now)
         .start;
+    let upcoming = Pacer::new(clock, run, follower.buffer).due(ctx.now).end;
+    // Such a node may also have played on alone during a pause, and would wait for that long.
+    if follower.highest() < Some(run.first)
+        && first > upcoming.plus(HORIZON_FRAMES)
+        && plan.timeline.run_at(first).is_some()
+    {
+        return upcoming;
+    }
     let is_uncovered = follower.highest() == Some(unseen.minus(1));
     match run.end {
         Some(end) if plan.queue().is_paused() && end <= in_time => first.max(end),
