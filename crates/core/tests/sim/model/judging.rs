@@ -173,7 +173,7 @@ impl Model<'_> {
         }
     }
 
-    fn node(&self, host: usize) -> &Node {
+    pub(super) fn node(&self, host: usize) -> &Node {
         self.world.hosts[host].engine.node()
     }
 

@@ -54,6 +54,11 @@ impl Model<'_> {
         }
     }
 
+    fn holds_fallback(&self, host: usize) -> bool {
+        let mut fallback = self.node(host).plan().queue().fallback_entries();
+        fallback.any(|song| self.world.hosts[host].shelf.held_from(song.encoding, 0) > 0)
+    }
+
     fn edit(&mut self) {
         let host = self.any_host();
         let edit = self.any_edit(host);
@@ -106,6 +111,11 @@ impl Model<'_> {
             let edit = match self.any_edit(host) {
                 // The effect of these edits on the set of songs depends on the side of the partition.
                 Edit::Next | Edit::Play(_) | Edit::Clear => {
+                    self.world.excuse(excuses::OMITTED_EDIT);
+                    continue;
+                }
+                // Without the fallback, a side that runs out of songs ends the station, and the next one that it founds never merges.
+                Edit::Remove(_) if !self.holds_fallback(host) => {
                     self.world.excuse(excuses::OMITTED_EDIT);
                     continue;
                 }
