@@ -85,7 +85,7 @@ const METHOD: &str = "From the request, or the start of the command, to the firs
     room's computer, through three interfaces and with two lengths of the queue. The figure is the slowest of these six combinations, and \
     each interface and length shows its own slowest. For a move, the figure leaves out the command line, whose start takes longer than \
     the bound. The peer is controlled through the MPD protocol, and shows its faster length. Bounds on skips, resumes and pauses are half \
-    of its time, and that on `stop` is a pause plus 40 ms. \"Play now\" picks a five-minute WAV file. The radio is a mock that answers \
+    of its time, and that on `stop` is a pause plus 40 ms. \"Play now\" picks a five-minute WAV file. A pause lasts about a second. The radio is a mock that answers \
     after 500 ms.";
 
 #[derive(Clone, Copy)]
@@ -209,8 +209,8 @@ impl Session<'_> {
             );
             self.time(PLAY, Action::Play(0), Low);
             self.time_silence(PAUSE, Action::Pause);
-            // The rooms' buffers run empty, as in any real pause.
-            sleep(Duration::from_millis(400));
+            // The station's run ends half a second after a pause, and the rooms' buffers take as long again to run empty.
+            sleep(Duration::from_millis(700));
             self.time(RESUME, Action::Resume, Low);
         }
         for [pitch, _] in &SHORT[1..] {

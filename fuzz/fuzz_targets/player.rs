@@ -11,6 +11,7 @@ use lanradio_core::playout::player::{BufferChoice, Config, Decision};
 use lanradio_core::playout::station_selector::StationSelector;
 use lanradio_core::playout::store::Via;
 use lanradio_wire::control::{EndReason, Heartbeat, RunInfo, State};
+use lanradio_wire::cut::{Cut, MAX_BACKLOG, ShortCut};
 use lanradio_wire::ids::{FRAME_MICROS, Numbering};
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::time::Instant;
@@ -160,6 +161,7 @@ impl World {
         );
         let (slot, marker) = (Slot(index.0 + idle), index.0 == 0 || variant % 4 == 3);
         MediaPacket::place(&numbering, index, slot, marker, identity, payload)
+            .after(ShortCut(variant >> 6))
     }
 
     fn beat(&mut self, next: FrameIndex, variant: u8) {
@@ -187,6 +189,11 @@ impl World {
             tracks: [None, None],
             name: String::new(),
             succession: Default::default(),
+            cut: Cut {
+                number: u32::from(variant >> 6),
+                at: next.minus(u64::from(variant) % MAX_BACKLOG),
+                until: next,
+            },
         };
         self.heartbeats += 1;
         let _ = self.selector.handle_heartbeat(&beat, self.now, self.now);

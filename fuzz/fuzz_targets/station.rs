@@ -436,6 +436,7 @@ impl World {
                 term,
                 from: FrameIndex(version % LIMIT),
                 until: FrameIndex(LIMIT),
+                cut: Default::default(),
             }),
             0 => Message::Stale(Stale {
                 station,
@@ -684,6 +685,7 @@ fn hello(id: u64, station: Option<StationId>, standing: u8) -> Message {
             age_s: u32::MAX,
             http_port: 80,
             by_unicast: standing % 32 >= 16,
+            notice_frames: None,
         },
         held_to: (standing % 16 >= 8).then_some(lanradio_wire::TrackId([standing; 16])),
     })

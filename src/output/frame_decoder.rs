@@ -59,6 +59,7 @@ impl FrameDecoder {
     ) -> bool {
         match *decision {
             Decision::Reset => self.decoder.reset(),
+            Decision::TakeBack { first } => self.take_back(first, selector, output),
             Decision::Preroll { index } => self.preroll(index, selector),
             Decision::Play { index } => self.play(index, selector, output, now),
             Decision::Conceal { index, .. } if is_hushed(selector, index) => {
@@ -70,6 +71,23 @@ impl FrameDecoder {
             _ => return false,
         }
         true
+    }
+
+    /// Fades out the sound that is queued before frame `first`, and drops the rest. A hush may have begun even earlier.
+    fn take_back(&mut self, first: FrameIndex, selector: &StationSelector, output: &mut Output) {
+        let Some(player) = selector.player() else {
+            return;
+        };
+        let before = first.minus(1);
+        self.hushed = player.hushed().contains(&before);
+        let last = if self.hushed {
+            player.hushed().start
+        } else {
+            before
+        };
+        if let Some(at) = player.sounds_at(last) {
+            output.take_back(at);
+        }
     }
 
     fn decode(&mut self, index: FrameIndex, selector: &StationSelector) -> bool {

@@ -2,7 +2,6 @@
 //!
 //! The frames that the player schedules are decoded and passed to the output: a sound device, a file or a pipe.
 
-use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,10 +22,10 @@ use lanradio_core::site::Settings;
 use lanradio_core::site::room_settings::{BASS, TREBLE};
 use lanradio_sys::wait::Waker;
 use lanradio_timetable::alarm::Repeats;
+use lanradio_wire::TrackId;
 use lanradio_wire::room::Volume;
 use lanradio_wire::site::clip::Sound;
 use lanradio_wire::time::{ClockMap, Instant};
-use lanradio_wire::{FrameIndex, TrackId};
 
 /// The player may write a block this much earlier than the output needs it.
 const WRITE_AHEAD: Duration = Duration::from_millis(120);
@@ -47,10 +46,6 @@ pub(crate) struct LocalPlayback {
     lister: Lister,
     /// Stores the volume for the next run.
     memory: Option<RoomMemory>,
-    /// The frames of the last hush that was passed to the output.
-    hushed: Range<FrameIndex>,
-    /// The output has faded out at the first of these frames, so the others must not be heard.
-    is_taken_back: bool,
 }
 
 impl LocalPlayback {
@@ -75,8 +70,6 @@ impl LocalPlayback {
             has_chosen_device: false,
             lister: Lister::default(),
             memory,
-            hushed: Range::default(),
-            is_taken_back: false,
         })
     }
 
@@ -96,12 +89,6 @@ impl Speaker for LocalPlayback {
     }
 
     fn play(&mut self, decision: &Decision, selector: &mut StationSelector, now: Instant) {
-        let decision = match *decision {
-            Decision::Play { index } if self.is_taken_back && self.hushed.contains(&index) => {
-                &Decision::Preroll { index }
-            }
-            _ => decision,
-        };
         if self.decoder.act(decision, selector, &mut self.output, now) {
             return;
         }
@@ -143,13 +130,6 @@ impl Speaker for LocalPlayback {
     }
 
     fn follow(&mut self, selector: &mut StationSelector) {
-        if let Some(player) = selector.player()
-            && !player.hushed().is_empty()
-            && std::mem::replace(&mut self.hushed, player.hushed()) != self.hushed
-            && let Some(at) = player.sounds_at(self.hushed.start)
-        {
-            self.is_taken_back = self.output.take_back(at);
-        }
         match selector.player() {
             Some(player) if player.is_resting() => self.output.pause(),
             Some(player) if player.has_gap() => self.output.interrupt(),
@@ -161,7 +141,11 @@ impl Speaker for LocalPlayback {
             self.output.interrupt();
         }
         self.update_budget(selector);
-        selector.handle_output_latency(self.output.write_ahead());
+        let write_ahead = self.output.write_ahead();
+        selector.handle_output_latency(write_ahead);
+        if let Some(player) = selector.player_mut() {
+            player.handle_output_slack(write_ahead.saturating_sub(self.output.least_latency()));
+        }
     }
 
     fn realign(&mut self) {
@@ -171,7 +155,6 @@ impl Speaker for LocalPlayback {
     fn restart(&mut self) -> Result<(), AppError> {
         self.decoder = FrameDecoder::new()?;
         self.external = None;
-        self.hushed = Range::default();
         self.output.pause();
         Ok(())
     }

@@ -68,7 +68,7 @@ pub(crate) trait Speaker: ClipPlayer {
         selector: &mut StationSelector,
         now: Instant,
     ) -> Result<(), AppError>;
-    /// Passes the player's hushes, pauses and gaps to the output, and the output's latency to the player. Call it after all decisions of a
+    /// Passes the player's pauses and gaps to the output, and the output's latency to the player. Call it after all decisions of a
     /// turn.
     fn follow(&mut self, selector: &mut StationSelector);
     /// Writes the blocks that clips need while there is no music. Call it after the turn's music and clips.

@@ -31,6 +31,7 @@ fn forged(station: StationId, counter: u32) -> Vec<Message> {
         tracks: [None, None],
         name: "nobody".into(),
         succession: Default::default(),
+        cut: Default::default(),
     };
     let ask = VoteRequest {
         station,
@@ -69,6 +70,7 @@ fn hello(station: StationId, id: u64) -> Message {
             age_s: u32::MAX,
             http_port: 0,
             by_unicast: false,
+            notice_frames: None,
         },
         held_to: None,
     })

@@ -347,6 +347,7 @@ fn young_station_still_plays_its_song_after_yielding_to_one_that_falls_silent() 
         tracks: [None, None],
         name: "nobody".into(),
         succession: Default::default(),
+        cut: Default::default(),
     };
     for number in 1..=2 {
         beat.number = number;

@@ -187,6 +187,7 @@ pub(crate) fn control_seeds() -> Vec<Vec<u8>> {
             term,
             from: FrameIndex(70_001),
             until: FrameIndex(70_040),
+            cut: Default::default(),
         })
         .to_bytes(),
         Message::Loudness(Loudness {
@@ -315,6 +316,7 @@ fn heartbeat() -> Heartbeat {
         tracks: [Some(track(0)), Some(track(1500))],
         name: "hall".into(),
         succession: Default::default(),
+        cut: Default::default(),
     }
 }
 

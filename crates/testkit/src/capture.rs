@@ -266,7 +266,11 @@ impl Frame {
             words => panic!("an extension of {words:?} words"),
         };
         assert_eq!(bytes[16], 0x1e, "element 1 with 15 bytes");
-        assert_eq!(bytes[payload - 4..payload], [0x40, 2, 0, 0], "protocol");
+        assert_eq!(
+            bytes[payload - 4..payload - 1],
+            [0x40, 2, 0x50],
+            "protocol and cut"
+        );
         Frame {
             at_ns: packet.at_ns,
             from: packet.from,

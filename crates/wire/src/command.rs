@@ -7,6 +7,7 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use super::cut::Cut;
 use super::ids::{FrameIndex, NodeId, StationId, Term, TrackId};
 
 /// A request to change the queue.
@@ -56,6 +57,9 @@ pub struct Hush {
     /// One past the last frame to mute.
     #[n(3)]
     pub until: FrameIndex,
+    /// The latest cut.
+    #[n(4)]
+    pub cut: Cut,
 }
 
 /// The result of a command.

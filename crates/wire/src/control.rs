@@ -8,6 +8,7 @@ use minicbor::{Decode, Encode};
 use super::cbor;
 use super::command::{Change, Command, Done, Hush};
 pub use super::control_error::ControlError;
+use super::cut::Cut;
 use super::election::{
     Confirm, LeadRequest, MAX_HEIRS, MAX_QUORUM, Stale, Succession, TakeoverReadiness, VoteRequest,
     VoteResponse,
@@ -171,6 +172,9 @@ pub struct Heartbeat {
     /// Information for the nodes that may take over.
     #[n(12)]
     pub succession: Succession,
+    /// The latest cut.
+    #[n(13)]
+    pub cut: Cut,
 }
 
 /// What a station is doing.
@@ -348,7 +352,10 @@ impl Message {
                 )
             }
             Message::Loudness(loudness) => within(loudness.volume.percent <= MAX_VOLUME, "volume"),
-            Message::Hush(hush) => within(hush.from.0.max(hush.until.0) <= limit, "frames"),
+            Message::Hush(hush) => {
+                within(hush.from.0.max(hush.until.0) <= limit, "frames")?;
+                within(hush.cut.is_valid(limit), "cut")
+            }
             Message::Command(command) => match command.change {
                 Change::Seek(frame) | Change::SeekIn(_, frame) => within(frame < limit, "seek"),
                 Change::SeekBy(frames) => within(frames.unsigned_abs() < limit, "seek"),
@@ -363,6 +370,7 @@ impl Message {
                 within(beat.sent_at_us < limit * FRAME_MICROS, "clock")?;
                 within(BUFFER_MS.contains(&beat.buffer_ms), "buffer")?;
                 within(beat.plan.0 < 1 << 24, "plan")?;
+                within(beat.cut.is_valid(limit), "cut")?;
                 let succession = &beat.succession;
                 within(succession.heirs.len() <= MAX_HEIRS, "heirs")?;
                 within((1..=MAX_QUORUM).contains(&succession.quorum), "quorum")?;
@@ -419,6 +427,7 @@ mod tests {
             tracks: [Some(track("title")), None],
             name: "kitchen".into(),
             succession: Succession::default(),
+            cut: Default::default(),
         }
     }
 
@@ -507,6 +516,7 @@ mod tests {
                     }),
                 }),
             },
+            cut: Default::default(),
         }));
         let bytes = message.to_bytes();
         assert!(bytes.len() <= MAX_BYTES, "{} bytes", bytes.len());
@@ -760,6 +770,7 @@ mod tests {
                 tracks,
                 name,
                 succession: Succession::default(),
+                cut: Default::default(),
             }))
         });
         prop_oneof![1 => hello, 4 => beat]

@@ -172,6 +172,9 @@ pub struct TakeoverReadiness {
     /// It gets its sound by unicast.
     #[n(6)]
     pub by_unicast: bool,
+    /// The notice that it needs of a [cut](crate::cut), in frames; `None` if it cannot tell.
+    #[n(7)]
+    pub notice_frames: Option<u8>,
 }
 
 /// An heir's answer to each heartbeat, by unicast.

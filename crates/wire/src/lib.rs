@@ -30,6 +30,7 @@ pub mod cbor;
 pub mod command;
 pub mod control;
 mod control_error;
+pub mod cut;
 pub mod directory;
 pub mod election;
 #[doc(hidden)]

@@ -3,11 +3,12 @@
 //! It is plain RTP (RFC 3550) with one Opus frame (RFC 7587) and two header elements (RFC 8285, one-byte form), which standard players
 //! skip. Element 1 gives the packet's term, plan and position in the programme. Its 15 bytes are: counter u32 · leader u32 · plan digest
 //! u24 · flags u8 · index>>16 u24, all big-endian. Element 4 has one byte, the protocol number. Rooms play frames that come without a
-//! heartbeat, so each frame has to state its protocol itself.
+//! heartbeat, so each frame has to state its protocol itself. Element 5 has one byte too, the number of the last [cut](crate::cut).
 
 use rtp_types::{RtpPacket, RtpPacketBuilder, RtpParseError};
 use thiserror::Error;
 
+use super::cut::ShortCut;
 use super::ids::{
     FrameIndex, Numbering, PlanDigest, RtpTimestamp, Seq, ShortTerm, Slot, StationId,
 };
@@ -18,7 +19,7 @@ pub const PAYLOAD_TYPE: u8 = 96;
 /// The largest Opus frame (RFC 6716 section 3.4, requirement R2).
 pub const MAX_PAYLOAD_BYTES: usize = 1275;
 /// The size of everything before the payload: RTP header, extension header and elements.
-pub const HEADER_BYTES: usize = 12 + 4 + 16 + PROTOCOL_ELEMENT.len();
+pub const HEADER_BYTES: usize = 12 + 4 + 16 + SHORT_ELEMENTS_BYTES;
 /// The largest packet that we send.
 pub const MAX_PACKET_BYTES: usize = HEADER_BYTES + MAX_PAYLOAD_BYTES;
 
@@ -27,8 +28,9 @@ const ELEMENT_ID: u8 = 1;
 const ELEMENT_BYTES: usize = 15;
 /// Every protocol keeps this element's id and length. Ids 2 and 3 belong to the seal.
 const PROTOCOL_ID: u8 = 4;
-/// The element with the protocol number, padded to a whole word.
-pub(super) const PROTOCOL_ELEMENT: [u8; 4] = [PROTOCOL_ID << 4, PROTOCOL, 0, 0];
+const CUT_ID: u8 = 5;
+/// The size of the elements with the protocol number and the cut.
+pub(super) const SHORT_ELEMENTS_BYTES: usize = 4;
 
 /// The flag byte of the header element.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -76,6 +78,8 @@ pub struct Element {
     pub flags: Flags,
     /// The upper 24 of the 40 bits of the frame index; the lower ones are in the sequence number.
     pub index_high: u32,
+    /// The last cut in that plan.
+    pub cut: ShortCut,
 }
 
 impl Element {
@@ -102,6 +106,7 @@ impl Element {
             plan: PlanDigest(word(7) & 0x00ff_ffff),
             flags: Flags(bytes[11]),
             index_high: word(11) & 0x00ff_ffff,
+            cut: ShortCut::default(),
         }
     }
 }
@@ -211,10 +216,10 @@ impl<'a> MediaPacket<'a> {
     /// Appends the packet to `out`. The caller must keep the payload within [`MAX_PAYLOAD_BYTES`].
     pub fn write(&self, out: &mut Vec<u8>) {
         debug_assert!(!self.payload.is_empty() && self.payload.len() <= MAX_PAYLOAD_BYTES);
-        let mut elements = [0; 1 + ELEMENT_BYTES + PROTOCOL_ELEMENT.len()];
-        let (position, protocol) = elements.split_at_mut(1 + ELEMENT_BYTES);
+        let mut elements = [0; 1 + ELEMENT_BYTES + SHORT_ELEMENTS_BYTES];
+        let (position, short) = elements.split_at_mut(1 + ELEMENT_BYTES);
         position.copy_from_slice(&self.element.to_bytes());
-        protocol.copy_from_slice(&PROTOCOL_ELEMENT);
+        short.copy_from_slice(&[PROTOCOL_ID << 4, PROTOCOL, CUT_ID << 4, self.element.cut.0]);
         RtpPacketBuilder::<&[u8], &[u8]>::new()
             .payload_type(PAYLOAD_TYPE)
             .sequence_number(self.seq.0)
@@ -245,9 +250,16 @@ impl<'a> MediaPacket<'a> {
                 plan,
                 flags,
                 index_high: (index.0 >> 16) as u32,
+                cut: ShortCut::default(),
             },
             payload,
         }
+    }
+
+    /// The same packet, of a plan whose last cut is `cut`.
+    pub const fn after(mut self, cut: ShortCut) -> MediaPacket<'a> {
+        self.element.cut = cut;
+        self
     }
 }
 
@@ -269,6 +281,7 @@ pub(super) fn parse_rtp(datagram: &[u8]) -> Result<(RtpPacket<'_>, &[u8]), Media
 fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
     let mut element = None;
     let mut protocol = None;
+    let mut cut = ShortCut::default();
     let mut rest = bytes;
     while let [head, tail @ ..] = rest {
         let id = head >> 4;
@@ -284,6 +297,7 @@ fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
                 match (id, data) {
                     (ELEMENT_ID, _) => element = data.try_into().ok().map(Element::from_bytes),
                     (PROTOCOL_ID, [number]) => protocol = Some(*number),
+                    (CUT_ID, [number]) => cut = ShortCut(*number),
                     _ => {}
                 }
                 rest = after;
@@ -291,7 +305,7 @@ fn find_element(bytes: &[u8]) -> Result<Option<Element>, MediaError> {
         }
     }
     match protocol.or(element.map(|_| FIRST_PROTOCOL)) {
-        Some(PROTOCOL) | None => Ok(element),
+        Some(PROTOCOL) | None => Ok(element.map(|element| Element { cut, ..element })),
         Some(other) => Err(MediaError::Protocol(other)),
     }
 }
@@ -315,6 +329,7 @@ mod tests {
                 plan: PlanDigest(0xb1_b2b3),
                 flags: Flags::LAST_OF_TRACK,
                 index_high: 0xc1_c2c3,
+                cut: Default::default(),
             },
             payload,
         }
@@ -333,11 +348,12 @@ mod tests {
             0x90, 0xe0, 0x11, 0x22, 0x55, 0x66, 0x77, 0x88, 1, 2, 3, 4,
             0xbe, 0xde, 0, 5,
             0x1e, 0, 0, 0, 1, 0xa1, 0xa2, 0xa3, 0xa4, 0xb1, 0xb2, 0xb3, 8, 0xc1, 0xc2, 0xc3,
-            0x40, 2, 0, 0,
+            0x40, 2, 0x50, 0xd1,
             0xfc, 0xff,
         ];
-        assert_eq!(bytes_of(&packet(&[0xfc, 0xff])), expected);
-        assert_eq!(MediaPacket::parse(&expected), Ok(packet(&[0xfc, 0xff])));
+        let packet = packet(&[0xfc, 0xff]).after(ShortCut(0xd1));
+        assert_eq!(bytes_of(&packet), expected);
+        assert_eq!(MediaPacket::parse(&expected), Ok(packet));
     }
 
     #[test]
@@ -456,6 +472,7 @@ mod tests {
                 station: StationId(ssrc), seq: Seq(seq), timestamp: RtpTimestamp(timestamp), marker,
                 element: Element {
                     term: ShortTerm { counter, leader }, plan: PlanDigest(plan), flags: Flags(flags), index_high,
+                    cut: Default::default(),
                 },
                 payload: &payload,
             };

@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use super::control::Message;
 use super::directory::directory_of;
 use super::keys::{Key, Keyring, Purpose, address_bytes};
-use super::media::{HEADER_BYTES, PROTOCOL_ELEMENT};
+use super::media::{HEADER_BYTES, SHORT_ELEMENTS_BYTES};
 use super::{Channel, at_port};
 
 /// The first byte of a sealed control datagram. The datagram's own header follows it.
@@ -28,8 +28,8 @@ const STAMP_ELEMENT: u8 = 3 << 4 | 1;
 const EXTENSION_LENGTH_AT: usize = 15;
 /// The extension's length in words, once both elements have been added.
 const SEALED_EXTENSION_WORDS: u8 = 9;
-/// The offset of the seal in an RTP packet. The protocol element follows the seal, and is authenticated with the payload.
-const MEDIA_SEAL_AT: usize = HEADER_BYTES - PROTOCOL_ELEMENT.len();
+/// The offset of the seal in an RTP packet. The protocol and the cut follow the seal, and are authenticated with the payload.
+const MEDIA_SEAL_AT: usize = HEADER_BYTES - SHORT_ELEMENTS_BYTES;
 
 /// The header of the RTCP packet that holds a seal: version 2, APP, nine words (RFC 3550 section 6.7).
 const APP_HEADER: [u8; 4] = [0x80, 204, 0, 8];

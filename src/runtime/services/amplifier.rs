@@ -26,6 +26,8 @@ impl<P: Platform> Services<P> {
         if has_sound {
             amplifier.handle_sound(now);
         }
+        let engine = &mut self.participant.member.engine;
+        engine.set_amplifier_off(!amplifier.is_on());
         if let Some(notice) = amplifier.handle_timeout(now) {
             self.report(notice);
         }

@@ -111,6 +111,7 @@ mod tests {
             tracks: [track, None],
             name: "kitchen".into(),
             succession: Succession::default(),
+            cut: Default::default(),
         }
     }
 

@@ -131,10 +131,16 @@ fn listener_that_joins_in_the_middle_is_exact_from_its_first_block() {
         let tuned_in = listener.events_named("tuned_in");
         let first = tuned_in[0]["frame"].as_u64().unwrap() as usize;
         assert!(first >= 40, "{name} played from frame {first}");
-        reference::assert_same(
-            &wav::read_blocks(&lan.wav(&name)),
-            &expected[first..],
-            &name,
+        let heard = wav::read_blocks(&lan.wav(&name));
+        assert_eq!(heard.len(), expected.len() - first);
+        // The stop hushes what the rooms have buffered, apart from the next five frames. The sound fades out in the sixth.
+        let played = heard.len() - 45;
+        reference::assert_same(&heard[..played], &expected[first..first + played], &name);
+        assert!(
+            heard[played + 1..]
+                .iter()
+                .flatten()
+                .all(|sample| *sample == 0)
         );
     }
 }

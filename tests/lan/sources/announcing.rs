@@ -43,8 +43,8 @@ fn the_music_ducks_and_the_voice_outlives_its_node_and_the_leader() {
         let (voice, music) = (spoken(&heard, 1_500.0), levels(&heard, 400.0));
         assert!((194..=200).contains(&voice.len()), "{voice:?}");
         let slopes = [
-            (voice.start - 29, 0.0),
-            (voice.start - 15, -7.5),
+            (voice.start - 14, 0.0),
+            (voice.start - 7, -6.5),
             (voice.end + 66, -7.5),
             (voice.end + 105, 0.0),
         ];

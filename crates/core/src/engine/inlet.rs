@@ -21,6 +21,8 @@ impl Engine {
         replica: &mut dyn Replica,
         now: Instant,
     ) -> Option<Bridged> {
+        self.is_bridge = true;
+        self.update_notice();
         let packet = match (&message, datagram.channel) {
             (Some(Message::Heartbeat(beat)), _) if beat.succession.is_bridged => return None,
             (Some(Message::Repair(repair) | Message::Frame(repair)), _) => {

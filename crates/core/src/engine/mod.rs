@@ -112,6 +112,10 @@ pub struct Engine {
     relays: Relays,
     /// This computer plays sound.
     plays: bool,
+    /// It carries the station to another network.
+    is_bridge: bool,
+    /// Its room has an amplifier that has to be switched on.
+    is_amplifier_off: bool,
     /// Packets of rival leaders, which the player gets if the node switches to one.
     held: Held,
     askers: Askers,
@@ -141,13 +145,15 @@ impl Engine {
     /// An engine that starts now.
     pub fn new(config: Config, now: Instant) -> Engine {
         let mut random = Random::new(config.seed);
-        Engine {
+        let mut engine = Engine {
             node: Node::new(config.node, now),
             selector: StationSelector::new(config.player.unwrap_or_default()),
             multicast: MulticastHealth::new(now, random.bits(), config.is_down),
             attendance: Attendance::default(),
             relays: Relays::default(),
             plays: config.player.is_some(),
+            is_bridge: false,
+            is_amplifier_off: false,
             held: Held::default(),
             askers: Askers::default(),
             locked: locked::Locked::default(),
@@ -162,7 +168,9 @@ impl Engine {
             needs_full_turn: false,
             outputs: VecDeque::new(),
             now,
-        }
+        };
+        engine.update_notice();
+        engine
     }
 
     /// Whether this computer plays sound.

@@ -117,11 +117,31 @@ impl Engine {
         }
     }
 
-    /// Makes the player mute a range of frames that the leader has already sent.
+    /// Tells the node how much notice it needs of a cut.
+    pub(super) fn update_notice(&mut self) {
+        // A bridge does not know the rooms behind it, and a room that polls hears no Hush.
+        let notice = if self.is_bridge || self.must_poll() {
+            None
+        } else if self.plays {
+            // An amplifier needs the whole buffer to wake up when a silence ends.
+            let is_awake = |player: &&Player| !(self.is_amplifier_off && player.is_station_idle());
+            self.selector
+                .player()
+                .filter(is_awake)
+                .and_then(Player::notice)
+        } else {
+            Some(Duration::ZERO)
+        };
+        self.node.set_notice(notice);
+    }
+
+    /// Makes the player mute or drop frames that the leader has already sent.
     pub(super) fn hush(&mut self, hush: &Hush) {
         let player = self.selector.player_mut();
         if let Some(player) = player.filter(|player| player.station() == hush.station) {
-            player.handle_hush(hush.from..hush.until);
+            player.handle_hush(hush, self.now);
+            // The dropped frames are missing now, even if this turn has looked for missing frames already.
+            self.node.wake();
         }
     }
 

@@ -6,6 +6,7 @@ use super::{Engine, EngineOutput};
 use crate::playout::store::Via;
 use crate::station::multicast_health::Heard;
 use crate::station::node::{Repaired, Verdict};
+use lanradio_wire::command::Hush;
 use lanradio_wire::control::{Message, State};
 use lanradio_wire::foreign::ForeignPacket;
 use lanradio_wire::frames::Replica;
@@ -246,8 +247,13 @@ impl Engine {
         {
             self.release_music(beat, arrived);
         }
+        // The Hush of a stop counts even after the final heartbeat, when the node follows no leader any more.
+        let has_ended = |hush: &Hush| {
+            self.ended
+                .is_some_and(|(station, term, _)| (station, term) == (hush.station, hush.term))
+        };
         if let Message::Hush(hush) = message
-            && is_accepted
+            && (is_accepted || has_ended(hush))
         {
             self.hush(hush);
         }

@@ -37,6 +37,7 @@ const CONFIRM_AFTER: Duration = Duration::from_millis(300);
 struct Bucket {
     number: u64,
     least_us: i64,
+    most_us: i64,
 }
 
 /// A series of samples that are implausibly early but agree with each other.
@@ -78,12 +79,14 @@ impl PlayoutClock {
         self.measure_jitter(transit_us);
         match self.buckets.back_mut() {
             Some(bucket) if bucket.number >= number => {
-                bucket.least_us = bucket.least_us.min(transit_us)
+                bucket.least_us = bucket.least_us.min(transit_us);
+                bucket.most_us = bucket.most_us.max(transit_us);
             }
             _ => {
                 self.buckets.push_back(Bucket {
                     number,
                     least_us: transit_us,
+                    most_us: transit_us,
                 });
                 if self.buckets.len() > BUCKETS {
                     self.buckets.pop_front();
@@ -175,6 +178,19 @@ impl PlayoutClock {
     /// Local clock minus station clock (with the smallest delay) in microseconds; `None` before the first sample.
     pub fn offset_us(&self) -> Option<i64> {
         self.offset_us
+    }
+
+    /// The longest delay of recent packets. Given enough seconds, the worst is left out, because one stall says little about the next packet.
+    pub fn longest_delay(&self, now: Instant) -> Option<Duration> {
+        let mut transits_us = Vec::from_iter(self.buckets.iter().map(|bucket| bucket.most_us));
+        transits_us.sort_unstable();
+        let transit_us = match transits_us[..] {
+            [] | [_] => return None,
+            [_, _, .., second_worst, _] => second_worst,
+            [.., worst] => worst,
+        };
+        let sent = Instant::from_micros(self.station_us(now)?);
+        Some(sent.offset_by(transit_us).since(now))
     }
 
     /// Interarrival jitter in microseconds.

@@ -6,6 +6,7 @@
 use super::store::Via;
 use lanradio_wire::FrameIndex;
 use lanradio_wire::Slot;
+use lanradio_wire::cut::ShortCut;
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::media::Flags;
 use lanradio_wire::time::Instant;
@@ -25,6 +26,7 @@ pub(super) struct Head {
     pub(super) term: ShortTerm,
     pub(super) plan: PlanDigest,
     pub(super) flags: Flags,
+    pub(super) cut: ShortCut,
     pub(super) arrived: Instant,
     pub(super) via: Via,
 }

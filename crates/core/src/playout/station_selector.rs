@@ -365,6 +365,7 @@ mod tests {
             tracks: [None, None],
             name: "idle".into(),
             succession: Default::default(),
+            cut: Default::default(),
         };
         let _ = selector.handle_heartbeat(&beat, due(slot), due(slot));
         plays(selector, due(slot));

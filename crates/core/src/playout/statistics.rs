@@ -104,8 +104,8 @@ impl Statistics {
         }
     }
 
-    /// Recounts a received frame that failed to decode as concealed and lost, because no usable copy arrived.
-    pub fn count_undecodable(&mut self, via: Via) {
+    /// Recounts a received frame as concealed and lost, because it failed to decode or its replacement did not arrive.
+    pub fn recount_as_lost(&mut self, via: Via) {
         if self.received == 0 {
             return;
         }
@@ -210,7 +210,7 @@ mod tests {
     fn a_frame_that_does_not_decode_was_neither_received_nor_repaired() {
         for via in WAYS.into_iter().flatten() {
             let mut statistics = decided(&[1, 2, 3, 4]);
-            statistics.count_undecodable(via);
+            statistics.recount_as_lost(via);
             let repaired = if via == Via::Stream { 3 } else { 2 };
             assert_eq!(
                 (statistics.received, statistics.repaired, ways(&statistics)),
@@ -221,7 +221,7 @@ mod tests {
             assert_eq!(statistics.played(), 4);
         }
         let mut none = Statistics::default();
-        none.count_undecodable(Via::Unicast);
+        none.recount_as_lost(Via::Unicast);
         assert_eq!(none, Statistics::default());
     }
 

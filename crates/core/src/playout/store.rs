@@ -4,6 +4,7 @@
 //! serve as history for pre-roll and repairs.
 
 use lanradio_wire::FrameIndex;
+use lanradio_wire::cut::ShortCut;
 use lanradio_wire::ids::{PlanDigest, ShortTerm};
 use lanradio_wire::media::Flags;
 use lanradio_wire::time::Instant;
@@ -59,6 +60,8 @@ pub struct FrameInfo {
     pub term: ShortTerm,
     /// The plan of its sender.
     pub plan: PlanDigest,
+    /// The last cut in that plan.
+    pub cut: ShortCut,
     /// How the frame first arrived.
     pub via: Via,
     /// The frame has arrived in the stream, possibly after a repair.
@@ -192,6 +195,7 @@ mod tests {
             plan: PlanDigest(9),
             via: Via::Stream,
             streamed: true,
+            cut: Default::default(),
         }
     }
 

@@ -13,8 +13,8 @@ use lanradio_wire::{FrameIndex, NodeId, TrackId};
 pub const MAX_VOICES: usize = 16;
 /// The longest voice in frames: ten minutes.
 pub const MAX_VOICE_FRAMES: u64 = 30_000;
-/// The number of frames over which the music is ducked before a voice: 0.5 s.
-pub const ATTACK: u64 = 25;
+/// The number of frames over which the music is ducked before a voice: 0.2 s.
+pub const ATTACK: u64 = 10;
 /// The number of frames for which the music stays ducked after a voice: 0.5 s. It is at least the cover horizon, so that a voice can be
 /// ended at its current position.
 pub const HOLD: u64 = 25;
@@ -185,7 +185,7 @@ mod tests {
     fn music_is_down_when_the_voice_begins_and_up_two_seconds_after_it() {
         let one = voices(&[100]);
         assert_eq!(
-            [75, 80, 100, 225, 250, 300].map(|index| db(&one, index)),
+            [90, 92, 100, 225, 250, 300].map(|index| db(&one, index)),
             [0, -30, -150, -150, -100, 0]
         );
         assert_eq!(

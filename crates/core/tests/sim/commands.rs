@@ -212,19 +212,19 @@ fn seek_play_and_previous_start_at_the_requested_position() {
     };
     let near = |(song, k): (u8, u64), expected: (u8, u64)| {
         assert!(
-            song == expected.0 && k.abs_diff(expected.1) < 60,
+            song == expected.0 && k.abs_diff(expected.1) < 20,
             "{song} {k} {expected:?}"
         );
     };
-    near(heard(&mut world, Change::Seek(2_000)), (0, 2_030));
-    near(heard(&mut world, Change::SeekBy(-1_500)), (0, 580));
-    near(heard(&mut world, Change::SeekBy(-10_000)), (0, 30));
-    near(heard(&mut world, Change::SeekBy(10_000)), (1, 30));
+    near(heard(&mut world, Change::Seek(2_000)), (0, 2_070));
+    near(heard(&mut world, Change::SeekBy(-1_500)), (0, 640));
+    near(heard(&mut world, Change::SeekBy(-10_000)), (0, 70));
+    near(heard(&mut world, Change::SeekBy(10_000)), (1, 70));
     let last = world.track(2);
-    near(heard(&mut world, Change::Play(last)), (2, 30));
-    near(heard(&mut world, Change::Previous), (1, 30));
-    near(heard(&mut world, Change::Previous), (0, 30));
-    near(heard(&mut world, Change::Previous), (0, 30));
+    near(heard(&mut world, Change::Play(last)), (2, 70));
+    near(heard(&mut world, Change::Previous), (1, 70));
+    near(heard(&mut world, Change::Previous), (0, 70));
+    near(heard(&mut world, Change::Previous), (0, 70));
     is_sound(&mut world);
 }
 

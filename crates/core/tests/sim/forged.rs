@@ -85,6 +85,7 @@ fn forgery(world: &mut World, leader: usize) -> Vec<(Channel, Vec<u8>)> {
                 version: 1 << 40,
                 ..Succession::default()
             },
+            cut: Default::default(),
         };
         (
             Channel::Control,

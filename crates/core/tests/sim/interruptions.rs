@@ -38,7 +38,7 @@ impl World {
         track
     }
 
-    fn speak(&mut self, host: usize, frames: u64) -> u32 {
+    pub(crate) fn speak(&mut self, host: usize, frames: u64) -> u32 {
         let voice = self.record(host, frames);
         let owner = self.hosts[host].engine.node().config().node;
         self.command(

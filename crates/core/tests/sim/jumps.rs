@@ -136,6 +136,33 @@ fn later_commands_refer_to_the_chosen_song() {
 }
 
 #[test]
+fn choice_holds_when_the_old_song_is_removed() {
+    let (mut world, songs) = station(1);
+    for change in [Change::Play(songs[3]), Change::Remove(songs[0])] {
+        assert_eq!(world.ask(1, change), Ok(()));
+    }
+    wake_disk(&mut world);
+    world.run_for(3 * SECOND);
+    assert_switched(&world, songs[0], songs[3]);
+}
+
+#[test]
+fn skip_of_a_chosen_song_holds_when_the_old_song_ends() {
+    let (mut world, songs) = station(1);
+    for change in [
+        Change::Seek(5_800),
+        Change::Play(songs[3]),
+        Change::Next(None),
+    ] {
+        assert_eq!(world.ask(1, change), Ok(()));
+    }
+    world.run_for(6 * SECOND);
+    wake_disk(&mut world);
+    world.run_for(3 * SECOND);
+    assert_switched(&world, songs[0], songs[4]);
+}
+
+#[test]
 fn pause_during_the_wait_holds_the_chosen_song() {
     let (mut world, songs) = station(1);
     assert_eq!(world.ask(1, Change::Play(songs[3])), Ok(()));

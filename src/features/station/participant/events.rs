@@ -104,6 +104,7 @@ impl Participant {
             }
             Decision::Reset
             | Decision::Rewound
+            | Decision::TakeBack { .. }
             | Decision::Preroll { .. }
             | Decision::Conceal { .. } => {}
         }

@@ -31,9 +31,17 @@ impl Engine {
         self.node.set_http_port(port);
     }
 
-    /// Sets this node's health report, for its leader and for status queries.
+    /// Sets this node's health report, for its leader and for status queries. Call it about once a second.
     pub fn set_report(&mut self, report: Report) {
         self.node.set_report(report);
+        self.update_notice();
+    }
+
+    /// Sets whether the room has an amplifier that has to be switched on.
+    pub fn set_amplifier_off(&mut self, is_off: bool) {
+        if std::mem::replace(&mut self.is_amplifier_off, is_off) != is_off {
+            self.update_notice();
+        }
     }
 
     /// Sets whether this node may still produce sound that is not in the queue.

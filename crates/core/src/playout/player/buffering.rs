@@ -169,8 +169,11 @@ impl Player {
 
     /// When frame `index`, the next one, is decided.
     pub(super) fn decided_at(&self, index: FrameIndex) -> Option<Instant> {
-        let waits = self.buffering.adaptive.is_some() && !self.frames.contains(index);
-        let grace = if waits { MAX_OVERDUE } else { Duration::ZERO };
+        let grace = match self.buffering.adaptive {
+            _ if self.frames.contains(index) => Duration::ZERO,
+            Some(_) => MAX_OVERDUE.max(self.cuts.grace(index)),
+            None => self.cuts.grace(index),
+        };
         self.play_time(index).map(|at| at + grace)
     }
 
@@ -199,7 +202,7 @@ impl Player {
             Via::Replica | Via::Fetched => false,
             Via::Unicast | Via::Multicast => due >= buffering.repairs_from,
         };
-        if counts {
+        if counts && !self.cuts.may_be_overdue(head) {
             adaptive.handle_frame(head.arrived.micros_after(due), head.arrived);
         }
     }

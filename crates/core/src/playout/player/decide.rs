@@ -200,8 +200,13 @@ impl Player {
         }
         self.queue.push(Decision::TunedIn { first: start });
         self.statistics.loss_bursts.handle_tuned_in();
-        // Prime the decoder with the preceding frames, but with none from before the start of the run.
-        let near = low.max(start.minus(PREROLL));
+        self.prime_decoder(low.max(start.minus(PREROLL)), start);
+        self.announce = false;
+        self.phase = Phase::Playing { next: start };
+    }
+
+    /// Primes the decoder for frame `start` with the frames from `near` on, but with none from before the start of the run.
+    pub(super) fn prime_decoder(&mut self, near: FrameIndex, start: FrameIndex) {
         let from = (near.0..=start.0)
             .rev()
             .map(FrameIndex)
@@ -211,12 +216,13 @@ impl Player {
         for index in (from.0..start.0).map(FrameIndex) {
             self.queue.push(Decision::Preroll { index });
         }
-        self.announce = false;
-        self.phase = Phase::Playing { next: start };
     }
 
     /// Plays or conceals frame `index`, the next one.
     pub(super) fn decide(&mut self, index: FrameIndex) {
+        if self.cuts.is_counted(index) {
+            return self.decide_again(index);
+        }
         let info = self.frames.info(index);
         let held = info.is_some();
         let anew = held && std::mem::take(&mut self.announce);
@@ -272,7 +278,8 @@ impl Player {
         self.woke_at.is_some() && !came
     }
 
-    fn announce_track(&mut self, index: FrameIndex) {
+    /// Announces the track of frame `index`, if it is new.
+    pub(super) fn announce_track(&mut self, index: FrameIndex) {
         let same = |track: &TrackInfo, other: &TrackInfo| {
             (track.first, &track.title, &track.artist) == (other.first, &other.title, &other.artist)
         };

@@ -6,7 +6,7 @@ use lanradio_wire::Slot;
 use lanradio_wire::control::{Heartbeat, RunInfo};
 
 /// How many frames a player can have received beyond its leader's next one, because others covered them.
-const MAX_LEAD: u64 = 50;
+pub(super) const MAX_LEAD: u64 = 50;
 
 /// Whether the leader's next frame is long overdue, so that it is about to skip ahead.
 fn is_catching_up(beat: &Heartbeat) -> bool {
@@ -53,6 +53,7 @@ impl Player {
         }
         self.leader_next = Some(beat.next);
         self.learn(beat, arrived);
+        self.handle_announced_cut(beat.term.short(), beat.cut, beat.next);
         if known != Some(beat.term) {
             self.queue.push(Decision::Leader {
                 term: beat.term,
@@ -82,6 +83,7 @@ impl Player {
         self.tune_in_anew();
         self.floor = FrameIndex::default();
         self.hushed = Range::default();
+        self.cuts.forget();
         self.queue.push(Decision::Rewound);
     }
 

@@ -31,7 +31,8 @@ impl Player {
         let now = self.now.max(now);
         match self.phase {
             Phase::Playing { next } if !self.is_over(next) => {
-                let from = next.max(self.first_in_time(now).unwrap_or(next));
+                let in_time = self.first_in_time(now - self.cuts.slack());
+                let from = next.max(in_time.unwrap_or(next));
                 self.holes(from, from, now)
             }
             Phase::Joining { .. } if self.state.is_none_or(|state| state == State::Playing) => {
@@ -92,18 +93,20 @@ impl Player {
             .filter_map(|index| {
                 let play_at = self.play_time(index.max(first))?;
                 let due = play_at - self.wait();
+                let play_at = play_at + self.cuts.grace(index);
                 let late_at = due + usual;
                 // Reordering affects single packets, so a gap of several frames is a loss.
                 let with_others = is_missing(index.plus(1)) || is_missing(index.minus(1));
                 let is_lost = with_others && self.high > Some(index) && late_at <= now;
                 let is_overdue = overdue.is_some_and(|overdue| index <= overdue);
-                let at_once = tunes_in || is_lost || is_overdue;
+                let is_backlog = tunes_in || self.cuts.is_backlog(index);
+                let at_once = is_backlog || is_lost || is_overdue;
                 let missing = Missing {
                     index,
                     late_at,
                     play_at,
                     at_once,
-                    is_backlog: tunes_in,
+                    is_backlog,
                 };
                 (play_at > now).then_some(missing)
             })

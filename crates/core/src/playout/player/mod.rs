@@ -1,7 +1,7 @@
 //! Jitter buffer for one station.
 //!
 //! Packets and heartbeats go in. Each frame index comes out exactly once and in order, played or concealed, unless
-//! [`Decision::Rewound`] starts the order afresh.
+//! [`Decision::TakeBack`] withdraws some that have not been heard yet, or [`Decision::Rewound`] starts the order afresh.
 //!
 //! The player takes no part in the election. It receives the packets of the leader that the node follows, and [`Player::handle_leader`]
 //! notifies it of a change.
@@ -14,6 +14,7 @@
 //! [`Player::payload`] before the next `handle_*`. Time that goes back is ignored; late and repeated timeouts are no-ops.
 
 mod buffering;
+mod cuts;
 mod decide;
 mod heartbeat;
 mod leader_change;
@@ -39,6 +40,7 @@ use super::store::ReceivedFrames;
 use super::tracks::Tracks;
 use buffering::Buffering;
 pub use buffering::Lag;
+use cuts::Cuts;
 use lanradio_wire::control::{EndReason, State, TrackInfo};
 use lanradio_wire::fade::Concealment;
 use lanradio_wire::ids::{Numbering, ShortTerm};
@@ -103,6 +105,9 @@ pub enum Rejection {
     /// Its timestamp is not where the frame's run puts it.
     #[error("timestamp of frame {0} does not fit its run")]
     Timestamp(FrameIndex),
+    /// A cut has replaced it.
+    #[error("frame {0} has been replaced")]
+    Replaced(FrameIndex),
     /// It lies beyond the window, and no other packets confirm it.
     #[error("frame {0} is beyond the window")]
     TooFar(FrameIndex),
@@ -120,6 +125,7 @@ impl Rejection {
         match self {
             Rejection::OtherStation(_) => "other_station",
             Rejection::Timestamp(_) => "timestamp",
+            Rejection::Replaced(_) => "replaced",
             Rejection::TooFar(_) => "too_far",
             Rejection::TooOld(_) => "too_old",
             Rejection::Full(_) => "full",
@@ -153,6 +159,11 @@ pub enum Decision {
         index: FrameIndex,
         /// How to conceal it.
         concealment: Concealment,
+    },
+    /// Frames that were decided but have not been heard are hushed or replaced. The sound fades out before them, and they are decided again.
+    TakeBack {
+        /// The first of them.
+        first: FrameIndex,
     },
     /// The track of the next block, when it begins, is joined midway, or first becomes known.
     Track(TrackInfo),
@@ -242,6 +253,7 @@ pub struct Player {
     leader_name: String,
     /// The frames that are muted.
     hushed: Range<FrameIndex>,
+    cuts: Cuts,
 }
 
 impl Player {
@@ -281,6 +293,7 @@ impl Player {
             state: None,
             leader_name: String::new(),
             hushed: FrameIndex(0)..FrameIndex(0),
+            cuts: Cuts::default(),
         }
     }
 
@@ -329,11 +342,6 @@ impl Player {
         self.frames.get(index).or_else(|| self.queue.saved(index))
     }
 
-    /// Mutes these frames, because a user has asked to hear something else.
-    pub fn handle_hush(&mut self, frames: Range<FrameIndex>) {
-        self.hushed = frames;
-    }
-
     /// Whether a frame is muted.
     pub fn is_hushed(&self, index: FrameIndex) -> bool {
         let is_held = |until| self.play_time(index) < Some(until);
@@ -366,7 +374,7 @@ impl Player {
         self.statistics.reject("opus");
         let info = self.frames.info(index);
         let via = info.map(|info| info.via).unwrap_or_default();
-        self.statistics.count_undecodable(via);
+        self.statistics.recount_as_lost(via);
         Concealment::after(before)
     }
 

@@ -76,6 +76,7 @@ impl Player {
             term: element.term,
             plan: element.plan,
             flags: element.flags,
+            cut: element.cut,
             arrived,
             via: Via::Stream,
         })
@@ -86,8 +87,17 @@ impl Player {
         if self.phase == Phase::Finished {
             return Ok(());
         }
+        self.cuts.handle_packet(&head);
         let Err(misfit) = self.fits(&head) else {
-            return self.keep(head, payload);
+            // A backlog comes in one burst, whose frames may overtake the one that starts their run.
+            let is_backlog = self.cuts.may_be_overdue(&head);
+            let overtakers = is_backlog.then(|| self.probation.take());
+            let result = self.keep(head, payload);
+            for held in overtakers.into_iter().flatten() {
+                // Its rejection has been counted already.
+                let _ = self.take(held.head, &held.payload);
+            }
+            return result;
         };
         let searching = self.phase == Phase::Searching;
         let undecided = self.next().unwrap_or(self.floor);
@@ -252,11 +262,8 @@ impl Player {
         self.floor = self.next().unwrap_or(self.floor);
         self.statistics.lost += self.missing.len() as u64;
         self.missing.clear();
-        for index in self.frames.indices() {
-            if self.queue.needs(index) {
-                let payload = self.frames.get(index).unwrap_or_default();
-                self.queue.save(index, payload);
-            }
+        for index in Vec::from_iter(self.frames.indices()) {
+            self.save_if_queued(index);
         }
         self.frames.clear();
         self.runs.clear();
@@ -304,16 +311,19 @@ impl Player {
             self.probation.clear();
             self.streamed_at = self.streamed_at.max(head.arrived);
         }
+        if self.cuts.replaces(&head) {
+            // The leader's own packets are often still in the socket when its Hush is read.
+            let is_expected = streamed && !head.flags.stands_in();
+            return if is_expected {
+                Ok(())
+            } else {
+                Err(Rejection::Replaced(index))
+            };
+        }
         if index < self.next().unwrap_or(self.floor) {
             return self.keep_old(&head, payload);
         }
-        let info = FrameInfo {
-            flags: head.flags,
-            term: head.term,
-            plan: head.plan,
-            via: head.via,
-            streamed: head.via == Via::Stream,
-        };
+        let info = self.info_of(&head);
         let held = self.frames.info(index);
         // A late original with live sound replaces the frame that another node sent as cover.
         let is_original = head.flags.has(Flags::MIXED) && !head.flags.stands_in();
@@ -340,7 +350,7 @@ impl Player {
             self.queue.save(displaced, saved);
         }
         self.frames.insert(index, info, payload);
-        if streamed {
+        if streamed && !self.cuts.may_be_overdue(&head) {
             self.sample(head.slot().due_us(), head.arrived);
         }
         if held.is_none() {
@@ -366,6 +376,28 @@ impl Player {
             _ => {}
         }
         Ok(())
+    }
+
+    /// What to store with a frame. The backlog of a cut was never in the stream, so it counts neither as lost there nor as repaired.
+    fn info_of(&self, head: &Head) -> FrameInfo {
+        let is_backlog = self.cuts.is_backlog(head.index);
+        let via = if is_backlog { Via::Stream } else { head.via };
+        FrameInfo {
+            flags: head.flags,
+            term: head.term,
+            plan: head.plan,
+            cut: head.cut,
+            via,
+            streamed: via == Via::Stream,
+        }
+    }
+
+    /// Saves the payload of a frame that is about to be dropped, if its decision has not been polled yet.
+    pub(super) fn save_if_queued(&mut self, index: FrameIndex) {
+        if self.queue.needs(index) {
+            let payload = self.frames.get(index).unwrap_or_default();
+            self.queue.save(index, payload);
+        }
     }
 
     /// Counts a duplicate from the stream or a unicast repair. Multicast repairs also reach listeners that miss nothing, which is common in
@@ -403,7 +435,7 @@ impl Player {
             .binary_search_by_key(&head.index, |(index, _)| *index);
         // If even the newest frames are late, the network delay has grown.
         let newest = self.high.is_none_or(|high| high < head.index);
-        if newest && head.via == Via::Stream {
+        if newest && head.via == Via::Stream && !self.cuts.may_be_overdue(head) {
             self.sample(head.slot().due_us(), head.arrived);
         }
         if newest || missed.is_ok() {
@@ -422,13 +454,7 @@ impl Player {
         } else {
             self.statistics.lost += 1;
         }
-        let info = FrameInfo {
-            flags: head.flags,
-            term: head.term,
-            plan: head.plan,
-            via: head.via,
-            streamed: head.via == Via::Stream,
-        };
+        let info = self.info_of(head);
         self.frames.insert(head.index, info, payload);
         Ok(())
     }

@@ -37,6 +37,9 @@ impl Ending {
     pub(super) fn start(leader: Box<Leader>, ctx: &mut NodeContext, reason: EndReason) -> Ending {
         // A leader that was waiting to leave has nothing more to hand over.
         ctx.departure.is_requested |= leader.leaves() && reason != EndReason::Left;
+        if reason == EndReason::Stopped {
+            leader.hush_the_rest(ctx);
+        }
         let next = leader.next();
         if !leader.is_idle() {
             ctx.session.plan.timeline.set_run_end(Some(next));

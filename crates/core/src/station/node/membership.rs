@@ -3,12 +3,13 @@
 //! A follower sends a hello at once and then periodically. The leader ranks its heirs from the hellos, and lists them in its heartbeats.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use super::{Event, Node, NodeContext};
 use crate::station::rejections::Rejection;
 use crate::station::roster::Heard;
 use lanradio_wire::control::{Heartbeat, Hello, MAX_NAME_BYTES, Message};
-use lanradio_wire::{StationId, clip};
+use lanradio_wire::{FRAME, StationId, clip};
 
 impl Node {
     /// Sets the port of the node API, and announces it at once.
@@ -17,6 +18,12 @@ impl Node {
         self.ctx.session.assessed_at = None;
         self.ctx.timers.is_due = true;
         self.ctx.timers.hello_at = self.ctx.now;
+    }
+
+    /// Sets the notice that this node needs of a cut; `None` if it cannot tell.
+    pub(crate) fn set_notice(&mut self, notice: Option<Duration>) {
+        let frames = notice.map(|notice| notice.as_micros().div_ceil(FRAME.as_micros()));
+        self.ctx.notice_frames = frames.and_then(|frames| frames.try_into().ok());
     }
 
     /// Renames this node, and announces the name at once.

@@ -217,6 +217,8 @@ struct NodeContext {
     speaker: Option<SpeakerId>,
     reporter: Reporter,
     delivery: Delivery,
+    /// The notice that this node needs of a cut, in frames; `None` if it cannot tell.
+    notice_frames: Option<u8>,
     copying: CopyNeeds,
 
     // Outputs and diagnostics.
@@ -288,6 +290,7 @@ impl Node {
             speaker: None,
             reporter: Reporter::default(),
             delivery: Delivery::default(),
+            notice_frames: None,
             copying: CopyNeeds::default(),
             outputs: VecDeque::new(),
             rate_limits: RateLimits::default(),
@@ -312,6 +315,11 @@ impl Node {
     /// When to call [`Node::handle_timeout`] next; `None` if the node is done, or is only waiting for a station.
     pub fn poll_timeout(&self) -> Option<Instant> {
         self.ctx.timers.next(self.role.poll_timeout(), self.ctx.now)
+    }
+
+    /// Asks for another turn at once.
+    pub(crate) fn wake(&mut self) {
+        self.ctx.timers.is_due = true;
     }
 
     /// Makes this node break a rule.

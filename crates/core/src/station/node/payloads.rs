@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use super::{Frames, HORIZON_FRAMES, Node, NodeContext, NodeOutput, StreamPacket};
 use crate::station::plan::{Plan, is_last_of_sound};
 use crate::station::timeline::{KEPT_FRAMES, Timeline};
+use lanradio_wire::cut::Cut;
 use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::media::{Flags, MediaPacket};
@@ -33,6 +34,13 @@ impl Mixed {
         if kept.len() as u64 > KEPT_FRAMES + HORIZON_FRAMES {
             kept.pop_first();
         }
+    }
+
+    /// Forgets the frames that a cut has replaced.
+    pub(super) fn forget_replaced(&self, cut: Cut) {
+        let backlog = cut.backlog();
+        let mut kept = self.0.borrow_mut();
+        kept.retain(|index, kept| kept.recipe.is_some() || !backlog.contains(index));
     }
 
     pub(super) fn get(&self, index: FrameIndex, recipe: Recipe) -> Option<Vec<u8>> {
@@ -66,6 +74,10 @@ impl Node {
             .index(packet.element.index_high, packet.seq);
         let is_from_leader = packet.station == self.ctx.config.station
             && !flags.stands_in()
+            && !self
+                .role
+                .follower()
+                .is_some_and(|follower| follower.is_replaced(packet.element.cut, index))
             && index < self.play_position();
         if flags.has(Flags::MIXED)
             && is_from_leader
@@ -145,7 +157,8 @@ impl NodeContext {
             marker,
             identity,
             payload,
-        );
+        )
+        .after(self.session.plan.timeline.last_cut().short());
         self.session.history.count(index, payload.len());
         self.outputs
             .push_back(NodeOutput::Media(StreamPacket::of(&packet)));

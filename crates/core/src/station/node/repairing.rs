@@ -140,7 +140,7 @@ impl Node {
             },
             top: self.ctx.session.history.top(),
             settled_end: self.settled_end(),
-            cut: self.ctx.session.hushed.end,
+            cut: self.ctx.session.plan.timeline.last_cut(),
             buffer: self.station_buffer().unwrap_or(self.ctx.session.buffer),
             flaws: self.ctx.flaws,
         }
@@ -180,7 +180,8 @@ impl Node {
             marker,
             identity,
             &payload,
-        );
+        )
+        .after(plan.timeline.last_cut().short());
         Some(StreamPacket::of(&packet))
     }
 }

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::schedule::is_queued;
-use super::{HORIZON_FRAMES, Notice, Planning};
+use super::{HORIZON_FRAMES, LATEST_CUT_FRAMES, Notice, Planning};
 use crate::station::plan::{OnAir, Plan};
 use crate::station::queue::{Entry, EntryId, Op, Pause, RequestId, SharedEntry, Turn};
 use lanradio_wire::asset::Asset;
@@ -38,6 +38,15 @@ pub fn heard_song(
         .awaited(next.plus(HORIZON_FRAMES))
         .or_else(|| plan.music_at(heard))?;
     Some((OnAir::Song(song), frames))
+}
+
+/// Where a new Hush begins while users hear frame `heard`. It continues an earlier one that they are hearing.
+pub fn first_to_hush(hushed: &Range<FrameIndex>, heard: FrameIndex) -> FrameIndex {
+    if is_silenced(hushed, heard) {
+        hushed.start
+    } else {
+        heard.plus(UNHUSHABLE_FRAMES)
+    }
 }
 
 /// Whether users hear the silence of a Hush at frame `heard`, or are about to.
@@ -174,6 +183,8 @@ impl Planning<'_> {
         let unheard = self.air.next.since(self.air.heard);
         let is_playing = !self.air.is_idle && !self.plan.queue().is_paused();
         if is_playing && unheard > buffer.div_duration_f64(FRAME) as u64 + 1 {
+            // The new buffer leaves no time for frames that are overdue.
+            self.air.changeable = self.air.unsent.plus(LATEST_CUT_FRAMES);
             // Live sound cannot be sent again, and is skipped.
             let _ = self.seek(|heard| heard);
         }
@@ -185,8 +196,11 @@ impl Planning<'_> {
         self.apply(op);
     }
 
+    /// Removes a song that its owner has withdrawn. If it ends before the horizon, it plays to its end.
     pub(super) fn remove(&mut self, song: EntryId) {
-        self.skip(song);
+        if self.coming_song() == Some(song) {
+            self.skip(song);
+        }
         self.reorder(Op::Remove(song));
     }
 
@@ -232,12 +246,7 @@ impl Planning<'_> {
             return;
         }
         let until = self.horizon();
-        let hushed = &self.air.hushed;
-        let from = if is_silenced(hushed, self.air.heard) {
-            hushed.start
-        } else {
-            self.air.heard.plus(UNHUSHABLE_FRAMES).min(until)
-        };
+        let from = first_to_hush(&self.air.hushed, self.air.heard).min(until);
         // Hushing would also silence an announcement that is mixed into these frames.
         if !self.air.is_idle && from != until && !self.speaks_in(from..until) {
             self.hush(from..until);
@@ -247,11 +256,15 @@ impl Planning<'_> {
 
     /// Skips a song, unless it is over before it could be cut. Two users who skip the same song therefore skip only one.
     pub(super) fn skip(&mut self, song: EntryId) {
-        if self.coming_song() != Some(song) {
-            let Some(end) = self.end_after_quick_cut(song) else {
+        if self.coming_song() != Some(song) && !self.can_cut_short(song) {
+            return;
+        }
+        // A song that somebody has chosen meanwhile still comes next.
+        if self.plan.chosen().is_some() && !self.is_chosen(song) {
+            self.start_chosen();
+            if self.plan.jump.is_none() {
                 return;
-            };
-            self.cut(end);
+            }
         }
         self.stop_song();
         self.plan.jump = None;

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::{PLANNED_FRAMES, Planning};
+use super::Planning;
+use super::quick_cut::frames_to_start;
 use crate::station::queue::{
     EditKind, Entry, EntryId, Op, Replacement, RequestId, SharedEntry, Undo,
 };
@@ -32,7 +33,7 @@ impl Planning<'_> {
         } else if !self.is_sounding() || queue.incoming().is_some_and(|song| self.is_ready(song)) {
             self.cut_to_next();
         } else {
-            return;
+            return self.watch_incoming();
         }
         self.finish_command(horizon);
     }
@@ -172,7 +173,7 @@ impl Planning<'_> {
 
     /// Whether to stop waiting for a song: a second of it is here, or no more of it will arrive.
     fn is_ready(&self, song: &Entry) -> bool {
-        let enough = song.frames().unwrap_or(u64::MAX).min(PLANNED_FRAMES);
+        let enough = song.frames().unwrap_or(u64::MAX).min(frames_to_start(song));
         let is_held = song.packets.is_some() && self.frames.held_from(song.encoding, 0) >= enough;
         is_held || !self.may_arrive(song, Asset::Audio(song.encoding))
     }

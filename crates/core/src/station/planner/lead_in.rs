@@ -29,17 +29,23 @@ pub(super) enum LeadIn {
 }
 
 impl LeadIn {
+    /// Whether the leader has run out of songs so recently that the rooms still have their devices open.
+    pub(super) fn are_devices_open(self, silent_slots: u64) -> bool {
+        matches!(self, LeadIn::Silent { open_for } if length_of(silent_slots) < open_for)
+    }
+
     /// Follows the leader's plan. Returns true while no song may be scheduled.
     pub(super) fn holds_back(&mut self, plan: &Plan, air: &Air) -> bool {
-        let silence = Duration::from_micros(air.silent_slots.saturating_mul(FRAME_MICROS));
-        // Live sound and announcements are scheduled already. The former cannot wait, and the latter begin with silence.
-        let has_song =
-            || plan.timeline.span_at(air.next).is_none() && plan.queue().next().is_some();
+        let silence = length_of(air.silent_slots);
+        // Live sound and announcements are scheduled already. The former cannot wait, and the latter have their own lead-in.
+        let is_scheduled = plan.timeline.span_at(air.next).is_some();
+        let has_song = || !is_scheduled && plan.queue().next().is_some();
         *self = match *self {
             _ if !air.is_idle => LeadIn::Needless,
             _ if plan.queue().is_paused() => LeadIn::Silent {
                 open_for: KEEP_IN_PAUSE,
             },
+            silent @ LeadIn::Silent { .. } if is_scheduled => silent,
             _ if !has_song() => LeadIn::Silent {
                 open_for: CLOSE_AFTER,
             },
@@ -50,4 +56,8 @@ impl LeadIn {
         };
         matches!(*self, LeadIn::Opening { until } if silence < until)
     }
+}
+
+fn length_of(slots: u64) -> Duration {
+    Duration::from_micros(slots.saturating_mul(FRAME_MICROS))
 }

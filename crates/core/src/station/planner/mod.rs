@@ -32,12 +32,13 @@ use super::plan::Plan;
 use super::queue::{Entry, EntryId, Op, Proposal, ProposalError, Queue};
 use super::random::Random;
 use super::replication::{Copier, Peers};
-pub use commands::heard_song;
+pub use commands::{first_to_hush, heard_song};
 use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
 use lead_in::LeadIn;
 pub use lead_in::{CLOSE_AFTER, KEEP_IN_PAUSE};
+pub use quick_cut::LATEST_CUT_FRAMES;
 pub use schedule::after_live;
 use trimming::SilentEnd;
 
@@ -80,7 +81,7 @@ pub struct Planner {
 /// What the planner's node has to do or report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// Listeners must not play these frames.
+    /// Listeners must not play these frames, and must learn of the latest cut.
     Hush(Range<FrameIndex>),
     /// A user has skipped this node's live sound.
     LiveSkipped,
@@ -97,12 +98,16 @@ pub struct Air {
     pub next: FrameIndex,
     /// The first frame that no node has sent.
     pub unsent: FrameIndex,
+    /// The first frame that every room can still change.
+    pub changeable: FrameIndex,
     /// The frame that users are hearing.
     pub heard: FrameIndex,
     /// The frames that listeners have been told not to play.
     pub hushed: Range<FrameIndex>,
     /// No run is on air.
     pub is_idle: bool,
+    /// No room has to open its sound device or switch its amplifier on.
+    pub are_rooms_awake: bool,
     /// The number of slots since the last frame was due.
     pub silent_slots: u64,
     /// The followers have had a heartbeat in this term, and may be using this plan to cover.
@@ -167,6 +172,11 @@ impl Planner {
     pub fn has_lost_music(&self, queue: &Queue) -> bool {
         let left = queue.count_unavailable();
         self.has_lost_music || left.sender_gone + left.no_copy > 0
+    }
+
+    /// Whether the rooms have their sound devices open after this many silent slots.
+    pub fn are_devices_open(&self, silent_slots: u64) -> bool {
+        self.lead_in.are_devices_open(silent_slots)
     }
 
     /// Records that some music was not played.

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use super::quick_cut::frames_to_start;
 use super::{HORIZON_FRAMES, Notice, PLANNED_FRAMES, Planning};
 use crate::station::plan::Jump;
 use crate::station::queue::{Entry, EntryId};
@@ -67,7 +68,9 @@ impl Planning<'_> {
             |next: &Entry| coming == Some(song) && self.waits_for(next, self.start_of(next));
         let next = self.plan.queue().after(song).cloned();
         let next = next.filter(|next| is_chosen || is_awaited(next));
-        if next.is_some_and(|next| self.choose(&next, coming).is_ok()) {
+        // The end of the old song completes one skip, but not one that goes further.
+        let from = coming.filter(|_| !is_chosen);
+        if next.is_some_and(|next| self.choose(&next, from).is_ok()) {
             return;
         }
         if is_chosen {
@@ -133,12 +136,28 @@ impl Planning<'_> {
     }
 
     fn report_failure(&mut self, jump: Jump, entry: &Entry) {
-        let text = if jump.is_seek() {
-            format!("the seek was cancelled: {}", Refusal::NotHeld)
-        } else {
-            let title = &entry.label.title;
-            format!("\"{title}\" did not start: its file, its radio or its sender does not respond")
-        };
+        if !jump.is_seek() {
+            return self.report_late_start(entry);
+        }
+        let text = format!("the seek was cancelled: {}", Refusal::NotHeld);
+        self.planner.notices.push_back(Notice::Warning(text));
+    }
+
+    /// Warns, once in each [`CHOSEN_STALL_TIMEOUT`], while the first song of a replacement makes no progress.
+    pub(super) fn watch_incoming(&mut self) {
+        if let Some(song) = self.plan.queue().incoming().cloned()
+            && self.has_stalled_on(&song, 0)
+        {
+            self.planner.chosen = None;
+            self.report_late_start(&song);
+        }
+    }
+
+    fn report_late_start(&mut self, entry: &Entry) {
+        let title = &entry.label.title;
+        let text = format!(
+            "\"{title}\" did not start: its file, its radio or its sender does not respond"
+        );
         self.planner.notices.push_back(Notice::Warning(text));
     }
 
@@ -183,7 +202,7 @@ impl Planning<'_> {
     fn is_on_its_way(&self, entry: &Entry, frame: u64) -> bool {
         let rest = entry.frames().unwrap_or(u64::MAX).saturating_sub(frame);
         let held = self.frames.held_from(entry.encoding, frame);
-        if rest == 0 || entry.packets.is_some() && held >= rest.min(PLANNED_FRAMES) {
+        if rest == 0 || entry.packets.is_some() && held >= rest.min(frames_to_start(entry)) {
             false
         } else if frame < entry.first_frame() || self.is_evicted(entry, frame) {
             self.can_restart(entry)

@@ -10,10 +10,13 @@ use crate::station::mix::{ATTACK, HOLD, MAX_VOICE_FRAMES, MAX_VOICES, Voice};
 use crate::station::timeline::KEPT_FRAMES;
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Outcome, Refusal};
+use lanradio_wire::cut::MAX_BACKLOG;
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
-/// The minimum notice before a voice, in frames. It gives sound devices time to open and amplifiers time to wake up.
+/// The notice in frames before a voice from a microphone, which has yet to be copied, and before one for which sound devices have to open.
 const LEAD_IN: u64 = 50;
+/// How many frames a room hands to its sound device earlier than it must. Taking them back would leave a notch in music that continues.
+const WRITTEN_AHEAD: u64 = 7;
 /// If the music ends within this many frames under a voice, silence is appended before the end of the run would have to be announced.
 const CARRIER_LOOKAHEAD: u64 = HORIZON_FRAMES + 5;
 
@@ -43,8 +46,8 @@ impl Planning<'_> {
                     self.end_voice(id, 0);
                 }
             } else if self.frames.held_from(id, 0) >= frames.unwrap_or(1) {
-                let first = Some(self.horizon().plus(ATTACK).max(next.plus(LEAD_IN))).max(free);
-                self.change_voice(id, |voice| voice.first = first);
+                let first = self.soonest_voice(frames.is_some());
+                self.start_voice(id, free.map_or(first, |free| first.max(free)));
             } else if !self
                 .copier
                 .may_voice_arrive(self.plan, self.peers, Asset::Audio(id), owner)
@@ -53,6 +56,36 @@ impl Planning<'_> {
             }
         }
         self.carry_voices();
+    }
+
+    /// The first frame at which a voice can begin. One that `is_whole` needs no lead over its own encoder.
+    fn soonest_voice(&self, is_whole: bool) -> FrameIndex {
+        let next = self.air.next;
+        let faded = self.horizon().plus(ATTACK);
+        if !is_whole || !self.air.are_rooms_awake || self.plan.timeline.is_live() {
+            return faded.max(next.plus(LEAD_IN));
+        }
+        if self.air.is_idle {
+            return self.air.unsent;
+        }
+        let continues = self.horizon() == self.air.unsent.plus(HORIZON_FRAMES);
+        match self.quick_cut().filter(|_| continues) {
+            // Only the fade lies in the past, because plain RTP players would miss the words there.
+            Some(cut) => cut
+                .plus(WRITTEN_AHEAD + ATTACK)
+                .max(self.air.unsent)
+                .max(self.air.hushed.end),
+            None => faded,
+        }
+    }
+
+    /// Schedules a voice. If the music has to fade for it within the horizon, that is a cut.
+    fn start_voice(&mut self, id: TrackId, first: FrameIndex) {
+        self.change_voice(id, |voice| voice.first = Some(first));
+        let fade = first.minus(ATTACK);
+        if !self.air.is_idle && fade < self.horizon() {
+            self.number_cut(fade);
+        }
     }
 
     /// Accepts an announcement, or learns its length.
@@ -108,9 +141,9 @@ impl Planning<'_> {
             return;
         }
         self.extend(next);
-        // A hole before the horizon may still be filled.
+        // A new run may start in the past. In a running one, a hole before the horizon may still be filled.
         let (from, needed) = if self.air.is_idle {
-            (next, PLANNED_FRAMES)
+            (next, PLANNED_FRAMES + MAX_BACKLOG)
         } else {
             (self.horizon(), CARRIER_LOOKAHEAD)
         };
@@ -119,7 +152,7 @@ impl Planning<'_> {
             self.interrupt(ready, 0);
             self.plan
                 .timeline
-                .append_silence(ready.plus(PLANNED_FRAMES));
+                .append_silence(ready.plus(PLANNED_FRAMES.max(needed)));
             self.update_run_end(next.plus(HORIZON_FRAMES - 1));
         }
     }

@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::ops::Range;
 use std::time::Duration;
 
+use lanradio_wire::cut::{Cut, MAX_BACKLOG};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, FrameIndex};
 
@@ -64,17 +64,15 @@ impl Pace {
 /// The repairs that a holder owes to the nodes of its station for the latest cut.
 #[derive(Debug, Default)]
 pub(super) struct CutCredit {
-    /// The frames that had been sent before the cut replaced them.
-    replaced: Range<FrameIndex>,
+    cut: Cut,
     /// The repairs that each node has had.
     spent: BTreeMap<SocketAddr, u64>,
 }
 
 impl CutCredit {
-    /// Renews the credit if the frame of the latest `cut` has changed. `top` is the newest frame that has been on air.
-    pub(super) fn handle_cut(&mut self, cut: FrameIndex, top: FrameIndex) {
-        if cut != self.replaced.start {
-            self.replaced = cut..top.plus(1);
+    /// Renews the credit if this cut is a new one.
+    pub(super) fn handle_cut(&mut self, cut: Cut) {
+        if std::mem::replace(&mut self.cut, cut) != cut {
             self.spent.clear();
         }
     }
@@ -82,11 +80,11 @@ impl CutCredit {
     /// Charges for a repair of frame `index`. Returns false if the cut does not pay for it.
     pub(super) fn spend(&mut self, node: SocketAddr, index: FrameIndex) -> bool {
         let has_room = self.spent.len() < MAX_PAID_NODES || self.spent.contains_key(&node);
-        if !has_room || !self.replaced.contains(&index) {
+        if !has_room || !self.cut.backlog().contains(&index) {
             return false;
         }
         let spent = self.spent.entry(node).or_default();
         *spent += 1;
-        *spent <= REPAIRS_PER_CUT_FRAME * self.replaced.end.since(self.replaced.start)
+        *spent <= REPAIRS_PER_CUT_FRAME * MAX_BACKLOG
     }
 }

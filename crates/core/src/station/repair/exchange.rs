@@ -19,6 +19,7 @@ use crate::playout::store::Missing;
 use crate::station::flaws::{Flaw, Flaws};
 use crate::station::roster::Roster;
 use crate::station::timeline::KEPT_FRAMES;
+use lanradio_wire::cut::Cut;
 use lanradio_wire::election::SILENT_AFTER;
 use lanradio_wire::repair::Nack;
 use lanradio_wire::time::Instant;
@@ -54,8 +55,8 @@ pub(in crate::station) struct View {
     pub(in crate::station) top: Option<FrameIndex>,
     /// One past the last frame for which this node's plan is certain.
     pub(in crate::station) settled_end: Option<FrameIndex>,
-    /// The first frame after the latest cut.
-    pub(in crate::station) cut: FrameIndex,
+    /// The last cut in this node's plan.
+    pub(in crate::station) cut: Cut,
     pub(in crate::station) buffer: Duration,
     pub(in crate::station) flaws: Flaws,
 }
@@ -173,6 +174,7 @@ impl Repair {
             is_known: roster.get(nack.node).is_some_and(|peer| peer.addr == from),
         };
         let repairable = self.repairable(view);
+        self.cut_credit.handle_cut(view.cut);
         let is_paid =
             |index: &FrameIndex| requester.is_known && self.cut_credit.spend(from, *index);
         let (paid, unpaid): (Vec<_>, Vec<_>) = nack.frames().partition(is_paid);
@@ -219,7 +221,6 @@ impl Repair {
             // While the leader is heard, other nodes ask it first, so this node is only a backup.
             let stands_by = view.silence(now).is_some_and(|time| time < ASK_LAST_AFTER);
             self.answers.handle_on_air(top, needed, stands_by, now);
-            self.cut_credit.handle_cut(view.cut, top);
         }
         let mut actions = if self.may_request(view, now) {
             self.request(view, roster, &packet, now)

@@ -485,6 +485,7 @@ mod tests {
             age_s,
             http_port: 0,
             by_unicast: false,
+            notice_frames: None,
         }
     }
 

@@ -3,7 +3,8 @@
 //! *Spans* lay the songs end to end on the frame indices, and *runs* lay the indices on the station clock. The timeline reaches from ten
 //! seconds ago to the end of the next song, so it stays small however long the queue is. It is all that a standby needs in order to cover.
 //!
-//! The caller must not change frames within the horizon, because standbys may already have sent them.
+//! The caller must not change frames within the horizon, because standbys may already have sent them, unless it numbers the
+//! change as a [`Cut`].
 
 #[cfg(test)]
 mod tests;
@@ -16,6 +17,7 @@ use super::mix::Overlay;
 use super::queue::{EntryId, MAX_FRAMES};
 use lanradio_wire::asset::{Asset, Joint};
 use lanradio_wire::control::{MAX_TEXT_BYTES, RunInfo};
+use lanradio_wire::cut::Cut;
 use lanradio_wire::frames::{Recipe, Sound};
 use lanradio_wire::{FrameIndex, Slot, TrackId};
 
@@ -157,6 +159,8 @@ pub struct Timeline {
     end: FrameIndex,
     #[n(3)]
     overlay: Overlay,
+    #[n(4)]
+    last_cut: Cut,
     /// Counts the changes made on this node.
     #[cbor(skip)]
     revision: u64,
@@ -189,6 +193,11 @@ impl Timeline {
     /// The announcements and fades that are mixed over the spans.
     pub fn overlay(&self) -> &Overlay {
         &self.overlay
+    }
+
+    /// The last change within the horizon.
+    pub fn last_cut(&self) -> Cut {
+        self.last_cut
     }
 
     /// The run that plays, or played last.
@@ -344,6 +353,12 @@ impl Timeline {
         removed
     }
 
+    /// Records a change within the horizon, from frame `at` on. The frames before `due` are overdue.
+    pub fn number_cut(&mut self, at: FrameIndex, due: FrameIndex) {
+        self.last_cut = self.last_cut.next(at, due);
+        self.revision += 1;
+    }
+
     /// Gives the spans of a song another title.
     pub fn retitle(&mut self, entry: EntryId, title: &str, artist: &str) {
         for span in self
@@ -410,6 +425,7 @@ impl Timeline {
         const LIMIT: u64 = FrameIndex::LIMIT / 2;
         let require = |holds: bool, part| if holds { Ok(()) } else { Err(part) };
         self.overlay.bound();
+        require(self.last_cut.is_valid(LIMIT), "cut")?;
         require(self.spans.len().max(self.runs.len()) <= MAX_PARTS, "size")?;
         let mut end = self.spans.front().map_or(self.end, |span| span.first);
         for (at, span) in self.spans.iter().enumerate() {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use lanradio_core::station::node::{Event, Frames, HORIZON_FRAMES};
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::control::{Message, State};
+use lanradio_wire::cut::ShortCut;
 use lanradio_wire::election::{Refusal, Round, VoteResponse};
 use lanradio_wire::ids::{Numbering, ShortTerm};
 use lanradio_wire::media::{Flags, MediaPacket};
@@ -37,13 +38,17 @@ pub(crate) struct Violation {
 /// The contents of a media packet: sequence number, timestamp and payload.
 pub(crate) type Said = (u16, u32, Vec<u8>);
 
+/// A packet's cut number, its contents, and the host that sent it.
+type Version = (ShortCut, Said, usize);
+
 /// The history that the checks compare each packet with.
 #[derive(Default)]
 pub(crate) struct Checks {
     /// With a passphrase: the packets that members have sent. Seals are removed, except from RTP packets.
     pub(crate) genuine: HashSet<(usize, Vec<u8>)>,
-    pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), (Said, usize, u32)>,
-    /// The frames that a quick cut has changed within the horizon.
+    /// The first packet of each frame, for each cut number.
+    pub(crate) said: BTreeMap<(StationId, ShortTerm, FrameIndex), Vec<Version>>,
+    /// The frames that each cut may have changed within the horizon.
     pub(crate) quick_cuts: Vec<(ShortTerm, std::ops::Range<FrameIndex>)>,
     /// Like `said`, but keyed by plan digest, and only for the media port.
     pub(crate) planned: BTreeMap<(StationId, u32, FrameIndex), (Said, usize)>,
@@ -140,11 +145,11 @@ impl World {
                 self.speaks(number, "a heartbeat");
                 self.has_passed(beat.station, beat.next);
             }
-            Message::Hush(hush) => {
-                let horizon = self.hosts[number].engine.node().next().plus(HORIZON_FRAMES);
+            Message::Hush(hush) if hush.cut.number > 0 => {
+                let horizon = hush.cut.until.plus(HORIZON_FRAMES);
                 self.checks
                     .quick_cuts
-                    .push((hush.term.short(), hush.until..horizon));
+                    .push((hush.term.short(), hush.cut.at..horizon));
             }
             Message::Repair(repair) => self.sent_repair(number, &repair.packet),
             Message::Ask(ask) => {

@@ -49,22 +49,20 @@ impl World {
         let (station, index) = place(packet);
         let (term, said) = (packet.element.term, said(packet));
         let key = (station, term, index);
-        let plan = packet.element.plan.0;
+        let cut = packet.element.cut;
         let mut cuts = self.checks.quick_cuts.iter();
         let is_cut = cuts.any(|(of, frames)| *of == term && frames.contains(&index));
-        match self.checks.said.get(&key) {
-            Some((.., earlier)) if is_cut && *earlier != plan => {}
-            Some((before, by, _)) if *before != said => {
-                let text = format!(
-                    "{number} and {by} differ in frame {index} of term {}",
-                    self.term_text(term)
-                );
-                self.violate("S3", text);
-            }
-            Some(_) => {}
-            None => {
-                self.checks.said.insert(key, (said, number, plan));
-            }
+        let earlier = self.checks.said.entry(key).or_default();
+        let mut comparable = earlier.iter().filter(|(of, ..)| !is_cut || *of == cut);
+        if let Some((.., by)) = comparable.find(|(_, before, _)| *before != said) {
+            let by = *by;
+            let text = format!(
+                "{number} and {by} differ in frame {index} of term {}",
+                self.term_text(term)
+            );
+            self.violate("S3", text);
+        } else if earlier.iter().all(|(of, ..)| *of != cut) {
+            earlier.push((cut, said, number));
         }
     }
 

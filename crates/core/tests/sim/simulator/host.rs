@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
 
 use lanradio_core::engine::gate::Gate;
 use lanradio_core::engine::{self, Datagram, Engine};
@@ -181,6 +182,23 @@ pub(crate) enum Heard {
     OffAir,
 }
 
+impl Heard {
+    /// The frame that was decided.
+    pub(crate) fn index(self) -> Option<FrameIndex> {
+        match self {
+            Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) => Some(index),
+            Heard::Rewound | Heard::OffAir => None,
+        }
+    }
+}
+
+/// How much earlier than necessary the program writes to a sound device.
+const DEVICE_SLACK: Duration = Duration::from_millis(60);
+/// The part of a device's latency that the program adds for waking up and decoding.
+const WRITE_MARGIN: Duration = Duration::from_millis(5);
+/// The part of that latency in which a frame is still in the ring, where it can be faded.
+const DEVICE_PERIOD: Duration = Duration::from_millis(45);
+
 /// A machine.
 pub(crate) struct Host {
     pub(crate) engine: Engine,
@@ -198,6 +216,10 @@ pub(crate) struct Host {
     /// The packets waiting in its sockets.
     pub(crate) inbox: Vec<Packet>,
     pub(crate) heard: Vec<Heard>,
+    /// How long before it sounds a frame can no longer be taken back.
+    device_latency: Duration,
+    /// When the last full turn began.
+    turned_at: Instant,
     /// How often its player changed to another leader.
     pub(crate) leaders_heard: usize,
     pub(crate) off_air: Option<String>,
@@ -251,6 +273,8 @@ impl Host {
             late_us: 0,
             inbox: Vec::new(),
             heard: Vec::new(),
+            device_latency: Duration::ZERO,
+            turned_at: Instant::default(),
             leaders_heard: 0,
             off_air: None,
             lives,
@@ -298,10 +322,41 @@ impl Host {
     pub(crate) fn turn(&mut self, now_us: u64) {
         self.full_turns += 1;
         let now = self.clock.local(now_us);
+        self.turned_at = now;
         if let Some(report) = self.teller.tell(&self.engine, now) {
             self.engine.set_report(report);
         }
         self.engine.handle_timeout(now, &self.shelf);
+    }
+
+    /// Removes the frames from `first` on from the record, as a sound device does from its ring, and mutes the hushed ones before them
+    /// that have not sounded. If the device has taken `first` already, it stays, and breaks S7 when it is decided again.
+    fn take_back(&mut self, first: FrameIndex) {
+        let player = self.engine.selector().player().expect("it has decided");
+        let lead = |index| player.sounds_at(index).map(|at| at.since(self.turned_at));
+        if lead(first).is_some_and(|lead| lead + WRITE_MARGIN >= self.device_latency) {
+            let is_taken_back = |heard: &mut Heard| heard.index() >= Some(first);
+            while self.heard.pop_if(is_taken_back).is_some() {}
+        }
+        let is_ahead =
+            |index| lead(index).is_some_and(|lead| lead + DEVICE_PERIOD >= self.device_latency);
+        for heard in self.heard.iter_mut().rev().take(5) {
+            if let Heard::Played(index, _) = *heard
+                && player.is_hushed(index)
+                && is_ahead(index)
+            {
+                *heard = Heard::Hushed(index);
+            }
+        }
+    }
+
+    /// Gives the host a sound device that needs each frame this long before it sounds.
+    pub(crate) fn connect_device(&mut self, latency: Duration) {
+        self.device_latency = latency;
+        let selector = self.engine.selector_mut();
+        selector.handle_output_latency(latency + DEVICE_SLACK);
+        let player = selector.player_mut().expect("it has tuned in");
+        player.handle_output_slack(DEVICE_SLACK);
     }
 
     /// Notes what the player has decided.
@@ -324,12 +379,14 @@ impl Host {
             }
             Decision::Conceal { index, .. } => self.heard.push(Heard::Concealed(*index)),
             Decision::TunedIn { first } => {
-                let is_elsewhere = |heard: &Heard| matches!(heard, Heard::Played(index, _) | Heard::Concealed(index) | Heard::Hushed(index) if index.plus(1) != *first);
+                let is_elsewhere =
+                    |heard: &Heard| heard.index().is_some_and(|index| index.plus(1) != *first);
                 let has_rewound = std::mem::take(&mut self.watch.has_rewound);
                 if has_rewound && self.heard.last().is_some_and(is_elsewhere) {
                     self.heard.push(Heard::Rewound);
                 }
             }
+            Decision::TakeBack { first } => self.take_back(*first),
             Decision::Rewound => self.watch.has_rewound = true,
             Decision::Leader { .. } => self.leaders_heard += 1,
             Decision::OffAir { reason } => {
@@ -359,7 +416,7 @@ pub(crate) fn config(number: usize, lives: u32, seed: u64) -> Config {
         quorum: 1,
         http_port: HTTP_PORT,
         seed: id,
-        buffer: std::time::Duration::from_millis(500),
+        buffer: Duration::from_millis(500),
         first_frame: FrameIndex(0),
     }
 }

@@ -2,6 +2,7 @@
 
 use super::super::*;
 use lanradio_wire::control::{Heartbeat, RunInfo};
+use lanradio_wire::cut::ShortCut;
 use lanradio_wire::ids::{NodeId, PlanDigest, ShortTerm};
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::{FRAME_MICROS, Slot};
@@ -50,6 +51,7 @@ pub(super) struct Packet {
     pub(super) term: ShortTerm,
     pub(super) plan: PlanDigest,
     pub(super) flags: Flags,
+    pub(super) cut: ShortCut,
 }
 
 /// Frame `index` of the station's first leader, with no idle time before it.
@@ -62,6 +64,7 @@ pub(super) fn packet(index: u64) -> Packet {
         term: term(1).short(),
         plan,
         flags: Flags::default(),
+        cut: ShortCut(0),
     }
 }
 
@@ -90,6 +93,12 @@ impl Packet {
     pub(super) fn flags(self, flags: Flags) -> Packet {
         Packet { flags, ..self }
     }
+    pub(super) fn cut(self, number: u8) -> Packet {
+        Packet {
+            cut: ShortCut(number),
+            ..self
+        }
+    }
     /// When it is due.
     pub(super) fn due(self) -> Instant {
         due(self.index + self.idle)
@@ -112,6 +121,7 @@ pub(super) fn beat(next: u64) -> Heartbeat {
         tracks: [None, None],
         name: "studio".into(),
         succession: Default::default(),
+        cut: Default::default(),
     }
 }
 
@@ -169,7 +179,7 @@ impl Listener {
         let header = (packet.term, packet.plan, packet.flags);
         let numbering = Numbering::of(STATION);
         let media = MediaPacket::place(&numbering, index, slot, packet.marker, header, &payload);
-        self.player.handle_media(&media, now, now)
+        self.player.handle_media(&media.after(packet.cut), now, now)
     }
 
     /// Advances time until the packet is due, and delivers it.

@@ -2,6 +2,7 @@
 
 mod adapting;
 mod counting;
+mod cuts;
 mod endings;
 mod forged;
 mod harness;

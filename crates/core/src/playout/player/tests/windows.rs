@@ -298,6 +298,7 @@ proptest! {
         for (seq, timestamp, marker, high, counter, flags) in headers {
             let element = Element {
                 term: ShortTerm { counter, leader: 3 }, plan: PlanDigest(1), flags: Flags(flags), index_high: high,
+                cut: Default::default(),
             };
             let media = MediaPacket {
                 station: STATION, seq: Seq(seq), timestamp: RtpTimestamp(timestamp), marker, element, payload: &[1],

@@ -96,13 +96,18 @@ impl Follower {
     /// When to send a frame that counts as missing from `missing_at` on.
     ///
     /// While another node's frames keep arriving, the missing one is probably in a congested link's queue, which would never drain if every
-    /// heir sent it again. All heirs but the first therefore wait, for as long as their own rooms can.
+    /// heir sent it again. All heirs but the first therefore wait, for as long as their own rooms can. So does the first heir just after
+    /// a cut, whose overdue frames are on their way.
     fn sends_at(&self, ctx: &NodeContext, missing_at: Instant) -> Instant {
         let at = missing_at.max(self.held_until(ctx));
-        match self.last_frame_at.filter(|_| ctx.rank() > 0) {
+        let waits_until = match ctx.rank() {
+            0 => self.catches_up_at,
+            _ => self.catches_up_at.max(missing_at + self.buffer / 2),
+        };
+        match self.last_frame_at {
             Some(last) => {
                 let silent_at = last + STILL_SENDING + self.rank_delay(ctx);
-                at.max(silent_at.min(missing_at + self.buffer / 2))
+                at.max(silent_at.min(waits_until))
             }
             None => at,
         }

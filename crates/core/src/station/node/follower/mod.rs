@@ -20,6 +20,7 @@ use crate::station::arrival_clock::ArrivalClock;
 use crate::station::clock::StationClock;
 use crate::station::election::{Election, Followed};
 use crate::station::plausibility::Plausibility;
+use lanradio_wire::cut::{Cut, ShortCut};
 use lanradio_wire::election::{CLAIM_AFTER, Offer};
 use lanradio_wire::ids::ShortTerm;
 use lanradio_wire::time::Instant;
@@ -90,6 +91,10 @@ pub(super) struct Follower {
     pub(super) election: Election,
     /// The edition of the plan in the leader's last heartbeat.
     pub(super) edition: u64,
+    /// The latest cut that the leader has announced.
+    cut: Option<Cut>,
+    /// Until then, frames may be waiting behind the backlog of that cut.
+    catches_up_at: Instant,
 }
 
 impl Follower {
@@ -126,6 +131,8 @@ impl Follower {
             last_frame_at: None,
             election: Election::default(),
             edition: 0,
+            cut: None,
+            catches_up_at: Instant::default(),
         }
     }
 
@@ -243,13 +250,16 @@ impl Follower {
     pub(super) fn horizon(&self, ctx: &NodeContext) -> Option<FrameIndex> {
         let (base, _) = self.base?;
         let horizon = base.plus(HORIZON_FRAMES);
-        // A Hush ends where the leader has cut its timeline. A copy without that cut is out of date from there on.
-        let cut = ctx.session.hushed.end;
-        let span = ctx.session.plan.timeline.span_at(cut);
-        if cut > base && span.is_some_and(|span| span.first != cut) {
-            return Some(horizon.min(cut.minus(1)));
+        let own = ctx.session.plan.timeline.last_cut().short();
+        match self.cut.and_then(|cut| cut.first_stale(own)) {
+            Some(stale) => Some(horizon.min(stale.minus(1))),
+            None => Some(horizon),
         }
-        Some(horizon)
+    }
+
+    /// Whether a cut has replaced frame `index` of a plan whose last cut was `other`.
+    pub(super) fn is_replaced(&self, other: ShortCut, index: FrameIndex) -> bool {
+        self.cut.is_some_and(|cut| cut.replaces(other, index))
     }
 
     /// The leader's state, as far as an election needs it.

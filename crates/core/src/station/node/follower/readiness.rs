@@ -95,6 +95,7 @@ impl Follower {
             age_s,
             http_port: ctx.config.http_port,
             by_unicast: ctx.delivery == Delivery::Unicast,
+            notice_frames: ctx.notice_frames,
         };
         let after = ctx.session.readiness;
         let has_changed = before.eligible != after.eligible || before.complete != after.complete;

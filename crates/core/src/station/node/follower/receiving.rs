@@ -17,6 +17,7 @@ use crate::station::node::{Event, HORIZON_FRAMES, NodeContext, PLANNED_FRAMES, V
 use crate::station::rejections::Rejection;
 use lanradio_wire::command::Hush;
 use lanradio_wire::control::{Heartbeat, Message, State};
+use lanradio_wire::cut::Cut;
 use lanradio_wire::election::{CLAIM_AFTER, GRACE, Offer};
 use lanradio_wire::media::{Flags, MediaPacket};
 use lanradio_wire::probe::Time;
@@ -115,6 +116,9 @@ impl Follower {
             }
             Relation::Followed => {}
         }
+        if cover && self.is_replaced(element.cut, index) {
+            return Verdict::Followed; // the frame is still to be covered
+        }
         if cover {
             ctx.session.history.count(index, packet.payload.len());
             if ctx.has(Flaw::CoverIsLife) {
@@ -150,7 +154,10 @@ impl Follower {
         if element.plan == digest {
             self.base = self.newest;
         }
-        if let Some(slot) = slot {
+        let is_overdue = self
+            .cut
+            .is_some_and(|cut| cut.may_be_overdue(element.cut, index));
+        if let Some(slot) = slot.filter(|_| !is_overdue) {
             self.check_solo_grid(slot.due_us(), arrived);
             self.frame_arrivals.handle_arrival(slot, arrived);
         }
@@ -206,6 +213,12 @@ impl Follower {
             return Continue(false); // trace 6
         }
         self.record_leader(ctx, from, beat, arrived);
+        if self
+            .cut
+            .is_none_or(|known| beat.cut.is_newer(beat.next, known))
+        {
+            self.record_cut(ctx, beat.cut);
+        }
         let has_advanced = self.record_position(ctx, last, beat.plan, is_first);
         if let State::Over(reason) = beat.state {
             ctx.emit(Event::OffAir { reason });
@@ -315,12 +328,22 @@ impl Follower {
         let is_from_leader =
             (self.addr, self.term, ctx.config.station) == (Some(from), hush.term, hush.station);
         // The leader may be ahead of the frames heard from it, but never by more than it schedules.
-        let is_plausible =
-            is_from_leader && hush.until <= self.first_to_lead(ctx).plus(2 * PLANNED_FRAMES);
-        if is_plausible {
-            ctx.session.hushed = hush.from..hush.until;
+        let limit = self.first_to_lead(ctx).plus(2 * PLANNED_FRAMES);
+        let is_plausible = is_from_leader && hush.until.max(hush.cut.until) <= limit;
+        if !is_plausible || self.cut.is_some_and(|known| hush.cut.number < known.number) {
+            return false;
         }
-        is_plausible
+        ctx.session.hushed = hush.from..hush.until;
+        self.record_cut(ctx, hush.cut);
+        true
+    }
+
+    fn record_cut(&mut self, ctx: &NodeContext, cut: Cut) {
+        if self.cut.replace(cut).is_some_and(|before| before != cut) {
+            ctx.session.mixed.forget_replaced(cut);
+            self.last_frame_at = Some(ctx.now);
+            self.catches_up_at = ctx.now + self.buffer / 2;
+        }
     }
 
     fn handle_time(

@@ -84,6 +84,7 @@ impl Leader {
                 is_bridged: false,
                 contender: self.contender,
             },
+            cut: ctx.session.plan.timeline.last_cut(),
         }
     }
 }

@@ -1,11 +1,12 @@
 //! The leader role, whose state lasts for one term.
 //!
 //! * `decide`: which frames go on air; `transmit`, `runs`, `heartbeat`, `live`: sending them
-//! * `planning`, `commands`: how it changes the plan
+//! * `planning`, `commands`, `cuts`: how it changes the plan
 //! * `receiving`: other nodes' messages; `lease`, `split_brain`, `contending`: one leader at a time; `handover`: leaving without a gap
 
 mod commands;
 mod contending;
+mod cuts;
 mod decide;
 mod handover;
 mod heartbeat;

@@ -1,23 +1,13 @@
 //! The leader's side of `station::planner`: it supplies the state of the transmission, and carries out the planner's notices.
 
-use std::ops::Range;
-use std::time::Duration;
-
 use super::Leader;
 use crate::station::flaws::Flaw;
-use crate::station::node::{Event, Frames, HORIZON_FRAMES, NodeContext, NodeOutput, SupplyContext};
+use crate::station::node::{Event, Frames, HORIZON_FRAMES, NodeContext, SupplyContext};
 use crate::station::planner::{Air, Notice, Planning};
 use crate::station::queue::{MAX_PROPOSED, Op};
 use crate::station::replication::Peers;
 use crate::station::supplier::Supplier;
-use lanradio_wire::command::Hush;
-use lanradio_wire::control::Message;
 use lanradio_wire::{FrameIndex, Slot};
-
-/// How many copies of a Hush are sent, since any of them can be lost.
-const HUSH_COPIES: u32 = 3;
-/// The interval between those copies.
-const HUSH_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Leader {
     /// Runs one step of the planner. Returns `None` if the plan is frozen for a handover.
@@ -82,25 +72,27 @@ impl Leader {
         }
     }
 
+    /// The number of slots since the last frame was due.
+    pub(super) fn silent_slots(&self, ctx: &NodeContext) -> u64 {
+        let next = self.next();
+        let last_slot = ctx.session.plan.timeline.slot(next.minus(1));
+        let last_slot = last_slot.unwrap_or(Slot(next.0));
+        self.clock.slot(ctx.now).0.saturating_sub(last_slot.0)
+    }
+
     fn air(&self, ctx: &NodeContext) -> Air {
         let next = self.next();
-        let last_slot = ctx
-            .session
-            .plan
-            .timeline
-            .slot(next.minus(1))
-            .unwrap_or(Slot(next.0));
+        let sent = ctx.session.history.top();
+        let unsent = sent.map_or(next, |top| next.max(top.plus(1)));
         Air {
             next,
-            unsent: ctx
-                .session
-                .history
-                .top()
-                .map_or(next, |top| next.max(top.plus(1))),
+            unsent,
+            changeable: self.changeable(ctx, unsent),
             heard: ctx.heard(next, ctx.session.buffer),
             hushed: ctx.session.hushed.clone(),
             is_idle: self.is_idle(),
-            silent_slots: self.clock.slot(ctx.now).0.saturating_sub(last_slot.0),
+            are_rooms_awake: self.are_rooms_awake(ctx),
+            silent_slots: self.silent_slots(ctx),
             is_announced: !self.is_idle() && self.number > 0,
             leaves: self.leaves(),
             stays: ctx.expects_sound,
@@ -124,23 +116,6 @@ impl Leader {
                 }
             }
             Notice::Warning(text) => ctx.emit(Event::Warning(text)),
-        }
-    }
-
-    fn send_hush(&self, ctx: &mut NodeContext, frames: Range<FrameIndex>) {
-        let message = Message::Hush(Hush {
-            station: ctx.config.station,
-            term: self.term,
-            from: frames.start,
-            until: frames.end,
-        });
-        ctx.session.hushed = frames;
-        for n in 0..HUSH_COPIES {
-            let copy = NodeOutput::Control {
-                to: None,
-                message: message.clone(),
-            };
-            ctx.send_later(HUSH_INTERVAL * n, copy);
         }
     }
 }

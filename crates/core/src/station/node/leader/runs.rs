@@ -6,11 +6,12 @@ use std::time::Duration;
 use super::decide::{self, Supply};
 use super::{Leader, Phase};
 use crate::station::node::flow::{Flow, Transition};
-use crate::station::node::{Event, Frames, NodeContext};
+use crate::station::node::{Event, Frames, NodeContext, PLANNED_FRAMES};
 use crate::station::pacing::Pacer;
 use crate::station::planner;
 use crate::station::queue::Presence;
 use lanradio_wire::control::{EndReason, RunInfo};
+use lanradio_wire::cut::MAX_BACKLOG;
 use lanradio_wire::{FrameIndex, Slot};
 
 /// A resumed station waits for this many songs: the leader schedules the song after the current one at once, and would skip it.
@@ -41,20 +42,34 @@ impl Leader {
             return Continue(());
         }
         if decide::can_start_run(next, &self.supply(ctx, frames)) {
-            self.start_run(ctx, next);
+            let head_start = self.head_start(ctx, next, frames);
+            self.start_run(ctx, next, head_start);
         } else if ctx.is_music_over(next) && !self.awaits_any_song(ctx) {
             return Break(self.end(ctx));
         }
         Continue(())
     }
 
-    fn start_run(&mut self, ctx: &mut NodeContext, first: FrameIndex) {
+    /// By how many slots a run that begins with frame `first` starts in the past, so that it is heard sooner.
+    fn head_start(&self, ctx: &NodeContext, first: FrameIndex, frames: &dyn Frames) -> u64 {
+        let plan = &ctx.session.plan;
+        if !self.are_rooms_awake(ctx) || plan.timeline.is_live() {
+            return 0;
+        }
+        // A slow source needs the usual lead after the overdue frames too.
+        let ready = plan.ready_end(first, PLANNED_FRAMES + MAX_BACKLOG, frames);
+        ctx.head_start()
+            .min(ready.since(first.plus(PLANNED_FRAMES)))
+    }
+
+    fn start_run(&mut self, ctx: &mut NodeContext, first: FrameIndex, head_start: u64) {
         let last_run = ctx.session.plan.timeline.last_run();
         let past = last_run.map_or(Slot(first.0), |run| {
             Slot(run.starts_at.0 + run.end.unwrap_or(first).since(run.first))
         });
-        // The run starts in a future slot and after the last run. No frame's slot is lower than its index.
-        let earliest = self.clock.next_slot(ctx.now);
+        // The run starts after the last run. No frame's slot is lower than its index.
+        let upcoming = self.clock.next_slot(ctx.now);
+        let earliest = Slot(upcoming.0.saturating_sub(head_start));
         let starts_at = earliest.max(past).max(Slot(first.0));
         self.report_due = starts_at;
         let run = RunInfo {
@@ -64,6 +79,10 @@ impl Leader {
         };
         self.phase = Phase::Playing(Pacer::new(self.clock, run, ctx.session.buffer));
         ctx.session.plan.timeline.start_run(first, starts_at);
+        if starts_at < upcoming {
+            let due = first.plus(upcoming.0 - starts_at.0);
+            ctx.session.plan.timeline.number_cut(first, due);
+        }
         ctx.session.plan.timeline.prune(first);
         if let Some(end) = ctx.music_end() {
             ctx.session.plan.timeline.set_run_end(Some(end));

@@ -34,6 +34,7 @@ fn beat(number: u64, now: Instant) -> Message {
         tracks: [None, None],
         name: "leader".into(),
         succession: Default::default(),
+        cut: Default::default(),
     }))
 }
 

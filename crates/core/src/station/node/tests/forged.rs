@@ -624,6 +624,7 @@ fn hello(id: u64) -> Message {
             age_s: u32::MAX,
             http_port: 1,
             by_unicast: false,
+            notice_frames: None,
         },
     ))
 }

@@ -414,7 +414,8 @@ fn each_cut_pays_for_two_unicast_repairs_of_its_frames_to_every_room() {
     for _ in 0..10 {
         let now = bench.now;
         let cut = bench.node.next().minus(16);
-        bench.node.ctx.session.hushed = cut.minus(3)..cut;
+        let timeline = &mut bench.node.ctx.session.plan.timeline;
+        timeline.number_cut(cut, cut.plus(16));
         bench.wake(now);
         let frames = Vec::from_iter((0..16).map(|k| cut.plus(k)));
         for round in 0..3 {

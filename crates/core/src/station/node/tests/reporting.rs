@@ -40,6 +40,7 @@ impl Leader {
             tracks: [None, None],
             name: "leader".into(),
             succession: Default::default(),
+            cut: Default::default(),
         }))
     }
 }
