@@ -9,7 +9,7 @@ use super::numbered::{FRAMES_PER_S, Place, Run, SONGS};
 use super::station::{Output, SENDER, Skip, send};
 
 const DEFAULT_MINUTES: u64 = 30;
-/// A sound plays for this many frames before the next command. The leader's budget for repairs allows a skip every 0.7 s.
+/// A sound plays for this many frames before the next command.
 const HOLD_FRAMES: std::ops::Range<usize> = 35..100;
 /// The time in which a pause silences every room, even on a busy machine.
 const PAUSE_TAKES: Duration = Duration::from_millis(600);
