@@ -94,6 +94,9 @@ fn two_edits_and_a_pause_survive_the_leader_whenever_it_dies() {
             world.change(rooms[0], change);
             world.run(3.5);
         }
+        // While the music plays, one room may have been handed a frame more than another.
+        world.change(rooms[0], Change::Pause);
+        world.run(2.0);
         assert_eq!(world[rooms[0]].songs(), ["a", "b", "d"]);
         for id in standbys.into_iter().chain(rooms) {
             assert_eq!(

@@ -94,8 +94,14 @@ impl Bench {
         }
     }
 
-    /// Stops the station, and waits until all nodes have played its last frame and exited.
+    /// The frames at the end that a stop hushes: those in the rooms' buffers, apart from the next five.
+    fn hushed_frames(&self) -> usize {
+        (self.buffer_ns / 20_000_000) as usize - 5
+    }
+
+    /// Stops the station once the rooms have played what has been sent so far, and waits until all nodes have exited.
     fn end(&self) {
+        wait_frames(&self.capture, self.hushed_frames());
         self.lan.run(self.listeners.len(), "stop").exits(0);
         self.sender.wait_for_code(0);
         for listener in &self.listeners {
@@ -164,7 +170,8 @@ impl Bench {
         let whole = (0..).zip(&offsets).all(|(index, offset)| index == *offset);
         assert!(whole, "the observer missed some: {offsets:?}");
         assert_eq!(heard.len(), sent.len(), "host {host}: each frame once");
-        let wrong = reference::different(&heard, &sent).into_iter();
+        let played = heard.len() - self.hushed_frames();
+        let wrong = reference::different(&heard[..played], &sent[..played]).into_iter();
         wrong.map(|index| frames[index].at_ns).collect()
     }
 
@@ -469,7 +476,8 @@ pub(super) fn change_addresses(buffer_ms: usize) -> Measured {
     let sent = reference::decode(&frames);
     for host in [1, 2, 3] {
         let heard = bench.heard(host);
-        reference::assert_same(&heard[..before], &sent[..before], &listener_name(host));
+        let played = before.min(all - bench.hushed_frames());
+        reference::assert_same(&heard[..played], &sent[..played], &listener_name(host));
         assert_eq!(heard.len(), all, "host {host}");
         let listener = &bench.listeners[host - 1];
         let counts = ["received", "concealed"].map(|count| listener.last_stat(count));
