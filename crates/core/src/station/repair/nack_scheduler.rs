@@ -94,8 +94,8 @@ impl Holder {
     }
 
     /// Whether it answers requests, or has been skipped for long enough to be tried again.
-    fn is_worth_asking(&self, now: Instant) -> bool {
-        self.timeouts(now) < MAX_TIMEOUTS || now.since(self.asked_at) >= SKIP_HOLDER_FOR
+    fn is_worth_asking(&self, max_timeouts: u8, now: Instant) -> bool {
+        self.timeouts(now) < max_timeouts || now.since(self.asked_at) >= SKIP_HOLDER_FOR
     }
 
     /// Whether it is answering other nodes, and has not yet ignored this one for too long.
@@ -266,10 +266,15 @@ impl NackScheduler {
         alive: Option<SocketAddr>,
         now: Instant,
     ) -> Option<SocketAddr> {
+        // A backlog is due within a few slots, and after a crash a single heir may have the plan for it.
+        let is_urgent = alive.is_none() && self.backlog().next().is_some();
+        let max_timeouts = if is_urgent { 1 } else { MAX_TIMEOUTS };
         let is_candidate = |holder: &&SocketAddr| {
             let known = self.holders.get(*holder);
             let is_alive = alive == Some(**holder);
-            known.is_none_or(|known| known.is_worth_asking(now) || is_alive && known.is_busy(now))
+            known.is_none_or(|known| {
+                known.is_worth_asking(max_timeouts, now) || is_alive && known.is_busy(now)
+            })
         };
         let asked_at = |holder: &&SocketAddr| self.holders.get(*holder).map(|known| known.asked_at);
         let best = holders.iter().find(is_candidate);
@@ -326,7 +331,7 @@ impl NackScheduler {
             answered_me_at: now,
         });
         let has_waited = now.since(known.asked_at) >= SKIP_HOLDER_FOR;
-        let gets_another_chance = has_waited || !known.is_worth_asking(now);
+        let gets_another_chance = has_waited || !known.is_worth_asking(MAX_TIMEOUTS, now);
         known.unanswered = known.timeouts(now);
         if gets_another_chance {
             known.reset_timeouts();
