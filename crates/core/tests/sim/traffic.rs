@@ -113,8 +113,9 @@ fn listener_wakes_for_deadlines_and_not_for_every_frame() {
 
 /// Runs a minute with independent 5 % loss on every link, which also affects repair requests. The `listeners` hold no copies, and the
 /// `standbys` do. Returns the percentages of frames that were repaired and that the listeners concealed.
-fn a_minute_of_loss(listeners: usize, standbys: usize) -> (f64, f64) {
+fn a_minute_of_loss(listeners: usize, standbys: usize, may_subscribe: bool) -> (f64, f64) {
     let mut world = World::new(listeners as u64);
+    world.refuses_subscriptions = !may_subscribe;
     world.add_sender(&Feed::of(&[(2 * SETTLED_S + MINUTE_S + 10) * 50]));
     for _ in 0..listeners {
         world.add_listener(false);
@@ -159,12 +160,18 @@ fn repairs_for_a_crowd_are_at_most_half_of_the_stream_and_go_where_they_help_mos
         (50, 0, 1.9),
     ];
     for (listeners, standbys, most) in table.into_iter().take(size(4, table.len())) {
-        let (repaired, residual) = a_minute_of_loss(listeners, standbys);
+        // A subscriber has a budget of its own, so the shared one shows only where nobody subscribes.
+        let (repaired, residual) = a_minute_of_loss(listeners, standbys, false);
         assert!(
             repaired <= 50.0,
             "{repaired} % repairs for {listeners} and {standbys}"
         );
         assert!(residual <= most, "{residual} % concealed of {listeners}");
+        let (_, residual) = a_minute_of_loss(listeners, standbys, true);
+        assert!(
+            residual <= most,
+            "{residual} % concealed of {listeners} that may subscribe"
+        );
     }
 }
 
