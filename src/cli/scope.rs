@@ -160,9 +160,10 @@ fn of_schedule(action: &ScheduleAction) -> Option<Refusal> {
 fn of_site(action: &SiteAction, flag_station: Option<&String>) -> Option<Refusal> {
     match action {
         SiteAction::Export { .. } => None,
-        SiteAction::Guests { .. } | SiteAction::WishLimit { .. } | SiteAction::Name { .. } => {
-            Some((STATION, WHOLE_SITE))
-        }
+        SiteAction::Guests { .. }
+        | SiteAction::Crossfade { .. }
+        | SiteAction::WishLimit { .. }
+        | SiteAction::Name { .. } => Some((STATION, WHOLE_SITE)),
         SiteAction::Networks { .. }
         | SiteAction::SeparateStreams { .. }
         | SiteAction::Undo { .. }

@@ -14,13 +14,14 @@ use crate::base::error::AppError;
 use crate::features::backup;
 use crate::features::site::commands::{self, Destination, local};
 use crate::features::site::routes::options::{
-    NameSite, RemoveStation, SetGuestNetworks, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
+    NameSite, RemoveStation, SetCrossfade, SetGuestNetworks, SetGuests, SetMaxVolume, SetUnicast,
+    SetWishLimit,
 };
 use crate::features::site::routes::room_settings::SetRoomSetting;
 use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom};
 use crate::network::client::CommandClient;
 use crate::network::transport::Transport;
-use lanradio_core::site::{ChangeId, MAX_WISH_LIMIT, Network};
+use lanradio_core::site::{ChangeId, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, Network};
 use lanradio_wire::room::MAX_VOLUME;
 
 /// `lanradio rooms`.
@@ -130,6 +131,13 @@ pub(super) enum SiteAction {
         /// With on, guests can wish for songs and upload them; with wishes, they can only wish; with off, nobody is a guest.
         #[arg(value_name = "on|wishes|off", value_parser = guests)]
         mode: Guests,
+    },
+    /// Let each song fade into the next, except within an album.
+    #[command(before_help = examples(&[("site crossfade 5s", ""), ("site crossfade off", "")]))]
+    Crossfade {
+        /// By how much songs overlap, up to 10s; it is off at first.
+        #[arg(value_name = "TIME|off", value_parser = crossfade_ms)]
+        ms: u16,
     },
     /// Set how many wishes of one guest can wait in a queue.
     #[command(before_help = examples(&[("site wish-limit 5", "")]))]
@@ -282,6 +290,9 @@ pub(super) fn run(
             let uploads = (*mode == Guests::Wishes).then_some(false);
             commands::edit(client, &SetGuests { on, uploads })
         }),
+        SiteAction::Crossfade { ms } => with_client(console, connect, |client| {
+            commands::edit(client, &SetCrossfade { crossfade_ms: *ms })
+        }),
         SiteAction::WishLimit { limit } => with_client(console, connect, |client| {
             commands::edit(client, &SetWishLimit { limit: *limit })
         }),
@@ -359,6 +370,19 @@ fn on_or_off(text: &str) -> Result<bool, &'static str> {
         "on" | "yes" | "true" => Ok(true),
         "off" | "no" | "false" => Ok(false),
         _ => Err("use on or off"),
+    }
+}
+
+fn crossfade_ms(text: &str) -> Result<u16, String> {
+    if on_or_off(text) == Ok(false) {
+        return Ok(0);
+    }
+    match values::duration(text).map(|time| u16::try_from(time.as_millis())) {
+        Ok(Ok(ms @ ..=MAX_CROSSFADE_MS)) => Ok(ms),
+        _ => Err(format!(
+            "use a time of up to {}s, such as 5s, or off",
+            MAX_CROSSFADE_MS / 1_000
+        )),
     }
 }
 

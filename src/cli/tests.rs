@@ -66,6 +66,7 @@ const LINES: &[(&str, &[&str])] = &[
     ("rooms remove Hall", NEITHER),
     ("tune Hall jazz", NEITHER),
     ("site guests on", STATION),
+    ("site crossfade 5s", STATION),
     ("site wish-limit 3", STATION),
     ("site networks 10.88.0.0/24", BOTH),
     ("site max-volume 40", BOTH),

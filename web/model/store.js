@@ -53,6 +53,7 @@ export const EMPTY_SITE = {
   wish_limit: 0,
   guest_networks: [],
   unicast: false,
+  crossfade_ms: 0,
   max_volume_percent: null,
   host_name: null,
 };

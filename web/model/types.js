@@ -18,7 +18,7 @@
  * @typedef {Api.Station} Station
  * @typedef {Api.Radio} Radio
  * @typedef {Pick<Api.Site, 'revision' | 'name' | 'stations' | 'playlists' | 'radios' | 'library' | 'rooms' | 'problems' | 'key' | 'guests'
- *   | 'guest_uploads' | 'guest_networks' | 'wish_limit' | 'unicast' | 'max_volume_percent' | 'host_name'>
+ *   | 'guest_uploads' | 'guest_networks' | 'wish_limit' | 'crossfade_ms' | 'unicast' | 'max_volume_percent' | 'host_name'>
  *   & Partial<Pick<Api.Site, 'timetable'>>} Site
  *
  * @typedef {Api.MissingSong & Partial<Omit<Api.Song, keyof Api.MissingSong>>} Song

@@ -153,6 +153,9 @@ pub enum Change {
     /// Seek to this frame, but only while this song is playing.
     #[n(19)]
     SeekIn(#[n(0)] TrackId, #[n(1)] u64),
+    /// Pause after fading the music out.
+    #[n(20)]
+    FadeOut,
 }
 
 /// The edit that an undo takes back.

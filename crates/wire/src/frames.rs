@@ -44,9 +44,10 @@ pub trait Frames {
     fn can_hold(&self, _track: TrackId, _end: u64) -> bool {
         true
     }
-    /// The last of these frames of a track that is not silent. A frame counts as sound if this store cannot decode it.
-    fn last_sound(&self, _track: TrackId, mut frames: Range<u64>) -> Option<u64> {
-        frames.next_back()
+    /// These frames of a track without the inaudible ones at either end; `None` if that leaves none. A frame counts as audible if this
+    /// store cannot decode it.
+    fn audible(&self, _track: TrackId, frames: Range<u64>) -> Option<Range<u64>> {
+        Some(frames)
     }
     /// Mixes frame `index`, which may also need the recipes of its neighbours. Frames that are not held count as silence. Mixing consumes
     /// live sound, so that is included only if `live_due`, the time at which the frame is due, is given. Returns `None` if this store
@@ -110,12 +111,25 @@ pub enum Sound {
     Silence,
 }
 
+/// The previous song's part in one frame of a crossfade.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Outgoing {
+    /// Its encoding.
+    pub track: TrackId,
+    /// The number of its packet.
+    pub packet: u64,
+    /// How far the crossfade has got at the start and at the end of the frame, from 0 to 1.
+    pub progress: [f32; 2],
+}
+
 /// The ingredients of one mixed frame.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Recipe {
     /// The music.
     pub music: Sound,
-    /// The music's gain at the start and at the end of the frame, from 0 to 1.
+    /// The song that fades out while `music` fades in.
+    pub outgoing: Option<Outgoing>,
+    /// The gain of both at the start and at the end of the frame, from 0 to 1.
     pub gain: [f32; 2],
     /// The track and frame of the announcement that is mixed over the music.
     pub voice: Option<(TrackId, u64)>,
@@ -124,6 +138,6 @@ pub struct Recipe {
 impl Recipe {
     /// Whether this is a song's frame exactly as it was encoded, which needs no mixing.
     pub fn is_plain(&self) -> bool {
-        self.gain == [1.0; 2] && matches!(self.music, Sound::Stored(..))
+        self.gain == [1.0; 2] && self.outgoing.is_none() && matches!(self.music, Sound::Stored(..))
     }
 }

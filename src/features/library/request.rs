@@ -73,6 +73,8 @@ pub struct Enqueue {
     pub when: When,
     /// If it replaces the queue, the waiting wishes stay.
     pub keep_wishes: bool,
+    /// If it replaces the queue, the current song fades into its first one.
+    pub fade: bool,
     /// The songs go in random order.
     pub shuffle: bool,
     /// The songs repeat as a loop.
@@ -133,6 +135,9 @@ pub(crate) struct EnqueueBody {
     /// If `when` is `replace`: whether the waiting wishes stay, and play after the first new song.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) keep_wishes: bool,
+    /// With `replace`: whether the current song fades into the first new one over 4 s, as it does when the timetable changes the music.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) fade: bool,
     /// Whether to add the songs in random order.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shuffle: bool,
@@ -266,6 +271,7 @@ impl Enqueue {
             start_copy: 0,
             when: When::End,
             keep_wishes: false,
+            fade: false,
             shuffle: false,
             repeat: false,
             interlude: false,
@@ -310,6 +316,7 @@ impl Enqueue {
             start_at: self.start_at,
             start_copy: Some(self.start_copy).filter(|copy| *copy > 0),
             keep_wishes: self.keep_wishes,
+            fade: self.fade,
             shuffle: self.shuffle,
             repeat: self.repeat,
             interlude: self.interlude,

@@ -174,6 +174,7 @@ impl<P: Platform> Services<P> {
         let now = self.now();
         let engine = &mut self.participant.member.engine;
         engine.set_unicast_default(self.site.is_unicast());
+        engine.set_crossfade(self.site.crossfade());
         self.participant
             .watch_listeners(|| room::has_tuned_room(&self.site), now);
         if self.transport.system.is_behind() {

@@ -71,6 +71,7 @@ struct Files {
     /// The encoders produce nothing.
     is_stalled: bool,
     /// For some titles, the frame from which the song is silent.
+    silent_until: BTreeMap<String, u64>,
     silent_from: BTreeMap<String, u64>,
     /// Shorter packets are padded to this size.
     packet_bytes: usize,
@@ -116,6 +117,12 @@ impl Disk {
     pub(super) fn silence_from(&self, title: &str, second: u64) {
         let files = &mut self.0.borrow_mut().files;
         files.silent_from.insert(title.into(), second * 50);
+    }
+
+    /// Makes the first seconds of a song silent.
+    pub(super) fn silence_until(&self, title: &str, second: u64) {
+        let files = &mut self.0.borrow_mut().files;
+        files.silent_until.insert(title.into(), second * 50);
     }
 
     pub(super) fn delete(&self, name: &str) {
@@ -353,6 +360,7 @@ impl FakeEncoder {
                         .silent_from
                         .get(&song)
                         .is_some_and(|from| number >= *from)
+                        || files.silent_until.get(&song) > Some(&number)
                     {
                         packet = SILENT_PACKET.to_vec();
                     }

@@ -1,4 +1,4 @@
-//! Tests of the silence at the end of songs, which only background music loses.
+//! Tests of the joints between songs: the silence that only background music loses, and the crossfade.
 
 use super::*;
 use crate::features::library::request::{Choice, Enqueue, When};
@@ -79,6 +79,50 @@ fn shuffled_files_are_trimmed_also_after_a_takeover() {
     world.run(6.0);
     world.kill(sender);
     assert_trimmed(&mut world, room, 5);
+}
+
+#[test]
+#[ignore = "slow"]
+fn silent_beginnings_are_skipped_only_in_background_music() {
+    for is_shuffled in [true, false] {
+        let (mut world, room) = world_with_room();
+        for song in SONGS {
+            world.disk.silence_until(song, 2);
+        }
+        let songs = Songs {
+            is_shuffled,
+            ..shuffled(&SONGS)
+        };
+        send(&mut world, songs);
+        let silences = silences(&mut world, room, 4);
+        // A song's last sound reaches into the next frame when it is decoded.
+        let expected = if is_shuffled {
+            25..=26
+        } else {
+            SILENCE + 100..=SILENCE + 100
+        };
+        let is_expected = |frames| expected.contains(frames);
+        assert!(silences[1..].iter().all(is_expected), "{silences:?}");
+        assert!(world[room].runs()[..4].iter().all(|run| run.2 == 100));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn crossfade_of_the_site_leaves_albums_alone() {
+    for (album, expected) in [("Album", 200..=200), ("", 150..=151)] {
+        let (mut world, room) = world_with_room();
+        world.offer_album(room, &SONGS, album);
+        world.edit_site(room, site::Edit::Crossfade(1_000)).unwrap();
+        world.run(6.0);
+        world.pick(room, &SONGS, When::End);
+        world.until("the songs", |world| world[room].songs().len() > 2);
+        let (_, first, unmixed) = &world[room].runs()[0];
+        assert!(
+            *first == 0 && expected.contains(unmixed),
+            "{album}: {unmixed}"
+        );
+    }
 }
 
 #[test]

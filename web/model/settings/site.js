@@ -23,6 +23,10 @@ export const setVolumeLimit = (percent, revision) =>
     ? submit(post('site/max-volume'), 'Removed the volume limit', revision)
     : submit(post('site/max-volume', { percent }), `The volume limit is ${percent} %`, revision);
 
+/** @type {(seconds: number, revision: number) => Promise<boolean>} */
+export const setCrossfade = (seconds, revision) =>
+  submit(post('site/crossfade', { crossfade_ms: Math.round(seconds * 1000) }), 'Saved the crossfade', revision);
+
 /** @type {(limit: number, revision: number) => Promise<boolean>} */
 export const setWishLimit = (limit, revision) => submit(post('site/wish-limit', { limit }), 'Saved the wish limit', revision);
 

@@ -6,7 +6,7 @@ import { namedOrigin, numericOrigin } from '../../model/address.js';
 import { expected } from '../../model/commands.js';
 import { isUrgent, problemsOfRoom } from '../../model/problems.js';
 import { linkTo } from '../../model/route.js';
-import { setGuestNetworks, setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
+import { setCrossfade, setGuestNetworks, setGuests, setName, setUnicast, setVolumeLimit, setWishLimit } from '../../model/settings/site.js';
 import { EMPTY_SITE, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
 import { html } from '../../vendor.js';
@@ -22,7 +22,7 @@ import { ask, group, setting, toggle } from './rows.js';
 const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard, 'left-out': LeftOut };
 
 /** @param {Site} site */
-function building({ name, max_volume_percent: limit }) {
+function building({ name, max_volume_percent: limit, crossfade_ms: overlap }) {
   const askName = () =>
     ask('Name', {
       label: 'Name of the building',
@@ -38,9 +38,18 @@ function building({ name, max_volume_percent: limit }) {
       help: 'No room gets louder than this, except for the emergency alarm. Leave it empty for no limit.',
       save: (text, revision) => setVolumeLimit(text ? Number(text) : null, revision),
     });
+  const askCrossfade = () =>
+    ask('Crossfade', {
+      label: 'Seconds by which songs overlap',
+      value: site => site.crossfade_ms / 1000 || null,
+      field: { type: 'number', min: 0, max: 10, step: 'any' },
+      help: 'Each song fades into the next, except within an album. Leave it empty for no crossfade.',
+      save: (text, revision) => setCrossfade(Number(text), revision),
+    });
   return group('Building', [
     setting('Name', name ?? 'None', askName),
     setting('Volume limit', limit === null ? 'None' : `${limit} %`, askLimit),
+    setting('Crossfade', overlap ? `${overlap / 1000} s` : 'Off', askCrossfade),
     setting('Music from the phone', 'Add or delete songs, and see the free space', linkTo('settings', 'music')),
   ]);
 }

@@ -92,7 +92,7 @@ pub use refusal::Refusal;
 pub use renames::{MIN_ID_DIGITS, Renames};
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
 pub(crate) use schema::QUEUES;
-pub use schema::{Flags, MAX_WISH_LIMIT, OFF, Settings, Tuning};
+pub use schema::{Flags, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, OFF, Settings, Tuning};
 pub use schema::{TemporaryMove, WayBack, moves_to, temporary_moves, temporary_stations};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
@@ -374,6 +374,14 @@ impl Site {
     /// The further networks whose clients are at most guests.
     pub fn guest_networks(&self) -> Vec<Network> {
         schema::guest_networks(&self.document)
+    }
+
+    /// By how much songs overlap.
+    pub fn crossfade(&self) -> Duration {
+        let value = self
+            .document
+            .get(schema::SETTINGS, schema::SITE, schema::CROSSFADE);
+        Duration::from_millis(schema::as_crossfade_ms(value).unwrap_or(0).into())
     }
 
     /// Whether new stations put no media on multicast.

@@ -1,12 +1,13 @@
 //! Announcements and fades that are mixed over the music.
 //!
-//! The timeline lays *voices* and *fades* over its spans, which continue below them. The node that sends such a frame mixes it, whether
-//! it leads or covers. A skip, a pause or a takeover in mid-sentence therefore needs no new rendering.
+//! The timeline lays *voices*, *fades* and the *tails* of crossfades over its spans, which continue below them. The node that sends such
+//! a frame mixes it, whether it leads or covers. A skip, a pause or a takeover in mid-sentence therefore needs no new rendering.
 
 use std::ops::Range;
 
 use minicbor::{Decode, Encode};
 
+use lanradio_wire::frames::Outgoing;
 use lanradio_wire::{FrameIndex, NodeId, TrackId};
 
 /// The maximum number of voices that are waiting or playing.
@@ -24,7 +25,7 @@ pub const RELEASE: u64 = 75;
 pub const FADE: u64 = 10;
 /// The level of the music under a voice.
 const DUCKED_DB: f32 = -15.0;
-/// The maximum number of stored fades, and likewise of stored voices, including those that are over.
+/// The maximum number of stored fades, and likewise of tails and of voices, including those that are over.
 const MAX_KEPT: usize = 4 * MAX_VOICES;
 
 /// An announcement.
@@ -72,15 +73,55 @@ impl Voice {
     }
 }
 
+/// The frames of a fade or a crossfade.
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+struct Ramp {
+    /// The frames that it affects.
+    #[n(0)]
+    frames: Range<FrameIndex>,
+    /// The number of frames that it had before any cut, so that a cut does not change the earlier ones.
+    #[n(1)]
+    length: u64,
+}
+
+impl Ramp {
+    fn over(frames: Range<FrameIndex>) -> Ramp {
+        let length = frames.end.since(frames.start);
+        Ramp { frames, length }
+    }
+
+    /// How far it has got at the start of frame `index`, from 0 to 1.
+    fn progress(&self, index: FrameIndex) -> f32 {
+        (index.since(self.frames.start) as f32 / self.length as f32).min(1.0)
+    }
+
+    /// Ends it before `index`. Returns false if nothing is left.
+    fn cut(&mut self, index: FrameIndex) -> bool {
+        self.frames.end = self.frames.end.min(index);
+        !self.frames.is_empty()
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 struct Fade {
     #[n(0)]
-    frames: Range<FrameIndex>,
+    ramp: Ramp,
     #[n(1)]
     rises: bool,
 }
 
-/// The voices and fades that are mixed over the spans of a timeline.
+/// The part of a song that fades out after its span, while the spans that follow fade in.
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+struct Tail {
+    #[n(0)]
+    ramp: Ramp,
+    #[n(1)]
+    track: TrackId,
+    #[n(2)]
+    first_packet: u64,
+}
+
+/// The voices, fades and tails that are mixed over the spans of a timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Overlay {
     /// The voices, in play order.
@@ -88,6 +129,8 @@ pub struct Overlay {
     pub voices: Vec<Voice>,
     #[n(1)]
     fades: Vec<Fade>,
+    #[n(2)]
+    tails: Vec<Tail>,
 }
 
 impl Overlay {
@@ -124,38 +167,80 @@ impl Overlay {
             let fades = self
                 .fades
                 .iter()
-                .filter(|fade| fade.frames.contains(&index));
-            let faded = fades.map(|Fade { frames, rises }| {
-                let done = at.since(frames.start) as f32 / frames.end.since(frames.start) as f32;
+                .filter(|fade| fade.ramp.frames.contains(&index));
+            let faded = fades.map(|Fade { ramp, rises }| {
+                let done = ramp.progress(at);
                 if *rises { done } else { 1.0 - done }
             });
             10f32.powf(depth * DUCKED_DB / 20.0) * faded.product::<f32>()
         })
     }
 
+    /// The frames of the crossfade that `index` belongs to.
+    pub fn crossfade_at(&self, index: FrameIndex) -> Option<Range<FrameIndex>> {
+        self.tail_at(index).map(|tail| tail.ramp.frames.clone())
+    }
+
+    /// The song that fades out at `index`, during a crossfade.
+    pub fn outgoing(&self, index: FrameIndex) -> Option<Outgoing> {
+        let tail = self.tail_at(index)?;
+        let played = index.since(tail.ramp.frames.start);
+        Some(Outgoing {
+            track: tail.track,
+            packet: tail.first_packet.saturating_add(played),
+            progress: [index, index.plus(1)].map(|at| tail.ramp.progress(at)),
+        })
+    }
+
+    fn tail_at(&self, index: FrameIndex) -> Option<&Tail> {
+        let mut tails = self.tails.iter();
+        tails.find(|tail| tail.ramp.frames.contains(&index))
+    }
+
     pub(super) fn fade(&mut self, frames: Range<FrameIndex>, rises: bool) {
-        self.fades.push(Fade { frames, rises });
+        let ramp = Ramp::over(frames);
+        self.fades.push(Fade { ramp, rises });
         self.bound();
     }
 
-    /// Removes the fades that start at `index` or later, because the timeline has been cut there.
-    pub(super) fn cut(&mut self, index: FrameIndex) {
-        self.fades.retain(|fade| fade.frames.start < index);
+    /// Lets a track continue from `first_packet` on, and fade into the spans of these `frames`.
+    pub(super) fn crossfade(
+        &mut self,
+        frames: Range<FrameIndex>,
+        track: TrackId,
+        first_packet: u64,
+    ) {
+        self.tails.push(Tail {
+            ramp: Ramp::over(frames),
+            track,
+            first_packet,
+        });
+        self.bound();
     }
 
-    /// Drops the voices and fades that have no effect from `index` on. Returns true if it dropped any.
+    /// Ends the fades and tails before `index`, because the timeline has been cut there.
+    pub(super) fn cut(&mut self, index: FrameIndex) {
+        self.fades.retain_mut(|fade| fade.ramp.cut(index));
+        self.tails.retain_mut(|tail| tail.ramp.cut(index));
+    }
+
+    /// Drops whatever has no effect from `index` on. Returns true if it dropped any.
     pub(super) fn prune(&mut self, index: FrameIndex) -> bool {
-        let before = self.voices.len() + self.fades.len();
+        let count = |all: &Overlay| all.voices.len() + all.fades.len() + all.tails.len();
+        let before = count(self);
         self.voices
             .retain(|voice| !voice.is_over(index.minus(HOLD + RELEASE)));
-        self.fades.retain(|fade| fade.frames.end > index);
-        self.voices.len() + self.fades.len() < before
+        self.fades.retain(|fade| fade.ramp.frames.end > index);
+        self.tails.retain(|tail| tail.ramp.frames.end > index);
+        count(self) < before
     }
 
     /// Enforces [`MAX_KEPT`], which an overlay from the network may exceed.
     pub(super) fn bound(&mut self) {
         self.fades
             .drain(..self.fades.len().saturating_sub(MAX_KEPT));
+        self.tails
+            .drain(..self.tails.len().saturating_sub(MAX_KEPT));
         self.voices.truncate(MAX_KEPT);
     }
 }

@@ -53,6 +53,7 @@ fn request_replacement(world: &mut World, host: usize, songs: &[u8]) -> Vec<Entr
     let mut place = Place::Instead {
         command: REQUEST,
         keeps_wishes: false,
+        fades: false,
     };
     for n in songs {
         let song = world.new_song(host, *n, SONG_FRAMES);

@@ -14,6 +14,7 @@
 //! * `links`: links with a rate and a queue
 //! * `commands`: user commands on the queue; `interruptions`: live sound, announcements, the fallback
 //! * `edits`: a crash of each node at each step of a replacement and of its undo
+//! * `fades`: crossfades and slow pauses, with a crash at each frame
 //! * `model`: random edits and faults, compared with a reference queue
 //! * `survivors`: takeover after edits, and commands at the last node; `next_station`: state that must end with its station
 //! * `seeds`: random runs; `scale`: how many seeds run, and how to repeat one
@@ -32,6 +33,7 @@ mod delays;
 mod directed;
 mod edits;
 #[cfg(debug_assertions)]
+mod fades;
 mod flaws;
 mod forged;
 mod interruptions;

@@ -22,7 +22,7 @@ const ROOM: usize = 4;
 /// The latency of an ordinary sound device.
 const DEVICE: Duration = Duration::from_millis(140);
 /// The time within which rooms with such devices hear a command, including its way to the leader.
-const QUICK_US: u64 = 202_000;
+pub(crate) const QUICK_US: u64 = 202_000;
 /// The time within which a command is heard if some room cannot follow a cut in the past.
 const SLOW_US: u64 = 600_000;
 
@@ -52,7 +52,7 @@ fn concealed(world: &mut World) -> Vec<usize> {
 }
 
 /// Gives a command, and returns the microseconds until the room plays `sound`.
-fn time_to_hear(world: &mut World, change: Change, sound: Sound) -> u64 {
+pub(crate) fn time_to_hear(world: &mut World, change: Change, sound: Sound) -> u64 {
     world.command(ROOM, change);
     time_until(world, sound)
 }

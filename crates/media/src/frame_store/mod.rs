@@ -374,8 +374,8 @@ impl Frames for FrameStore {
         self.bytes(track).saturating_add(more) <= self.budget_bytes / 10 * 9
     }
 
-    fn last_sound(&self, track: TrackId, frames: Range<u64>) -> Option<u64> {
-        silence::last_sound(|k| self.packet(track, k), frames)
+    fn audible(&self, track: TrackId, frames: Range<u64>) -> Option<Range<u64>> {
+        silence::audible(|k| self.packet(track, k), frames)
     }
 
     fn has_room_for(&self, artwork: ArtworkRef) -> bool {

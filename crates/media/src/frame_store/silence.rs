@@ -1,4 +1,4 @@
-//! Detection of silence in encoded frames.
+//! Detection of encoded frames that are too faint to be heard in a room.
 //!
 //! The packets are examined rather than the file, so any node can do it, for a song from any release or from a resident's disk.
 
@@ -6,30 +6,30 @@ use std::ops::Range;
 
 use crate::opus::{Decoder, FRAME_VALUES};
 
-/// The mean square of the loudest frame that counts as silent: −60 dBFS, which is 42 dB below levelled music.
-const SILENT_POWER: f32 = 1e-6;
+/// The mean square of the loudest frame that counts as inaudible: −48 dBFS, which is about 30 dB below levelled music.
+const INAUDIBLE_POWER: f32 = 1.6e-5;
 /// A new decoder needs this many frames before its level is right, because Opus predicts each frame's energy from the last.
 const RUN_UP_FRAMES: u64 = 8;
 
-/// The last of these `frames` that is not silent. One that is missing or damaged counts as sound.
-pub(super) fn last_sound<'a>(
+/// These `frames` without the inaudible ones at either end. One that is missing or damaged counts as audible.
+pub(super) fn audible<'a>(
     packet: impl Fn(u64) -> Option<&'a [u8]>,
-    mut frames: Range<u64>,
-) -> Option<u64> {
+    frames: Range<u64>,
+) -> Option<Range<u64>> {
     let Ok(mut decoder) = Decoder::new() else {
-        return frames.next_back();
+        return Some(frames);
     };
     let mut samples = [0.0; FRAME_VALUES];
-    let mut last = None;
+    let mut audible: Option<Range<u64>> = None;
     for k in frames.start.saturating_sub(RUN_UP_FRAMES)..frames.end {
         let is_decoded =
             packet(k).is_some_and(|packet| decoder.decode(packet, &mut samples).is_ok());
         let power = samples.iter().map(|sample| sample * sample).sum::<f32>() / FRAME_VALUES as f32;
-        if k >= frames.start && (!is_decoded || power > SILENT_POWER) {
-            last = Some(k);
+        if k >= frames.start && (!is_decoded || power > INAUDIBLE_POWER) {
+            audible.get_or_insert(k..k).end = k + 1;
         }
     }
-    last
+    audible
 }
 
 #[cfg(test)]
@@ -52,13 +52,18 @@ mod tests {
     }
 
     #[test]
-    fn faint_noise_is_silence_but_a_quiet_ending_is_not() {
-        for (tail, expected) in [(0.0, 20..=22), (0.000_3, 20..=22), (0.005, 59..=59)] {
+    fn ending_is_inaudible_from_30_db_below_levelled_music() {
+        for (tail, expected) in [
+            (0.0, 20..=22),
+            (0.000_3, 20..=22),
+            (0.004, 20..=22),
+            (0.008, 59..=59),
+        ] {
             let song = song(tail);
             let packet = |k: u64| song.get(k as usize).map(Vec::as_slice);
-            let last = last_sound(packet, 10..60).unwrap();
+            let last = audible(packet, 10..60).unwrap().end - 1;
             assert!(expected.contains(&last), "{tail}: {last}");
-            assert_eq!(last_sound(packet, 35..60).is_some(), last == 59, "{tail}");
+            assert_eq!(audible(packet, 35..60).is_some(), last == 59, "{tail}");
         }
     }
 
@@ -66,6 +71,6 @@ mod tests {
     fn missing_frame_is_not_taken_for_silence() {
         let song = song(0.0);
         let packet = |k: u64| song.get(k as usize).filter(|_| k != 45).map(Vec::as_slice);
-        assert_eq!(last_sound(packet, 40..60), Some(45));
+        assert_eq!(audible(packet, 40..60), Some(45..46));
     }
 }

@@ -1,4 +1,4 @@
-//! Mixer for announcements: decodes music and voice, adds them, and encodes the sum (see `station::mix`).
+//! Mixer for announcements and fades: decodes the songs and the voice, adds them, and encodes the sum (see `station::mix`).
 //!
 //! The music must not shift by a single sample where mixed frames meet unmixed ones. Decoded audio lags by the encoder's look-ahead, and
 //! encoding it again would double that lag. Each frame is therefore built from the end of its own decoded block and the start of the next.
@@ -6,6 +6,7 @@
 pub mod ducking;
 
 use std::cell::RefCell;
+use std::f32::consts::FRAC_PI_2;
 use std::ops::Range;
 
 use super::frame_store::FrameStore;
@@ -16,7 +17,7 @@ use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::asset::Joint;
 use lanradio_wire::fade::linear_ramp;
 use lanradio_wire::frames::Frames;
-use lanradio_wire::frames::{Recipe, Sound};
+use lanradio_wire::frames::{Outgoing, Recipe, Sound};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, TrackId};
 
@@ -37,6 +38,8 @@ pub struct Mixer {
 
 struct Codecs {
     music: Decoder,
+    /// The decoder of the previous song, during a crossfade.
+    outgoing: Option<Decoder>,
     voice: Decoder,
     encoder: Encoder,
     ducking: Ducking,
@@ -93,6 +96,7 @@ impl Codecs {
         let encoder = Encoder::new(config).ok()?;
         let mut codecs = Box::new(Codecs {
             music,
+            outgoing: None,
             voice,
             encoder,
             ducking: Ducking::default(),
@@ -104,21 +108,19 @@ impl Codecs {
     }
 
     fn decode(&mut self, recipe: Recipe, frames: &dyn Frames) -> Block {
-        let decode = |decoder: &mut Decoder, packet: Option<&[u8]>| {
-            let mut block = [0.0; FRAME_VALUES];
-            if packet.is_none_or(|packet| decoder.decode(packet, &mut block).is_err()) {
-                decoder.reset();
-                block.fill(0.0);
-            }
-            block
-        };
         let music = match recipe.music {
             Sound::Stored(asset, k) => asset.packet(k, frames),
             Sound::Live(_) | Sound::Silence => None,
         };
         let voice = recipe.voice.and_then(|(track, k)| frames.packet(track, k));
-        let mut block = decode(&mut self.music, music);
-        let spoken = decode(&mut self.voice, voice);
+        let mut block = match recipe.outgoing {
+            Some(outgoing) => self.crossfade(outgoing, music, frames),
+            None => {
+                self.outgoing = None;
+                decode_or_silence(&mut self.music, music)
+            }
+        };
+        let spoken = decode_or_silence(&mut self.voice, voice);
         if music.is_some() {
             self.ducking.add_music(&block);
         }
@@ -127,6 +129,27 @@ impl Codecs {
         linear_ramp(&mut block, self.ducking.deepen(recipe.gain));
         for (sum, voice) in block.iter_mut().zip(spoken) {
             *sum += voice;
+        }
+        block
+    }
+
+    /// Decodes both songs of a crossfade, and adds them with equal power.
+    fn crossfade(&mut self, old: Outgoing, new: Option<&[u8]>, frames: &dyn Frames) -> Block {
+        // The old song keeps its decoder, because a new one would click.
+        if self.outgoing.is_none()
+            && let Ok(decoder) = Decoder::new()
+        {
+            self.outgoing = Some(std::mem::replace(&mut self.music, decoder));
+        }
+        let angle = old.progress.map(|progress| progress * FRAC_PI_2);
+        let mut block = decode_or_silence(&mut self.music, new);
+        linear_ramp(&mut block, angle.map(f32::sin));
+        if let Some(decoder) = &mut self.outgoing {
+            let mut fading = decode_or_silence(decoder, frames.packet(old.track, old.packet));
+            linear_ramp(&mut fading, angle.map(f32::cos));
+            for (sum, fading) in block.iter_mut().zip(fading) {
+                *sum += fading;
+            }
         }
         block
     }
@@ -146,6 +169,15 @@ impl Codecs {
         let length = self.encoder.encode(&sum, &mut packet).ok()?;
         Some(packet[..length].to_vec())
     }
+}
+
+fn decode_or_silence(decoder: &mut Decoder, packet: Option<&[u8]>) -> Block {
+    let mut block = [0.0; FRAME_VALUES];
+    if packet.is_none_or(|packet| decoder.decode(packet, &mut block).is_err()) {
+        decoder.reset();
+        block.fill(0.0);
+    }
+    block
 }
 
 /// A frame store together with a mixer, which supply every frame that a node can send.
@@ -184,8 +216,8 @@ impl Frames for StoreAndMixer<'_> {
         self.0.can_hold(track, end)
     }
 
-    fn last_sound(&self, track: TrackId, frames: Range<u64>) -> Option<u64> {
-        self.0.last_sound(track, frames)
+    fn audible(&self, track: TrackId, frames: Range<u64>) -> Option<Range<u64>> {
+        self.0.audible(track, frames)
     }
 
     fn has_room_for(&self, artwork: ArtworkRef) -> bool {
@@ -231,6 +263,7 @@ mod tests {
         };
         let recipe = |FrameIndex(k)| Recipe {
             music: Sound::Stored(Asset::Audio(tracks[0]), k),
+            outgoing: None,
             gain: [gain(k), gain(k + 1)],
             voice: (25..75).contains(&k).then(|| (tracks[1], k - 25)),
         };
@@ -269,6 +302,51 @@ mod tests {
     }
 
     #[test]
+    fn crossfade_has_equal_power_and_no_click_even_if_an_heir_continues_it() {
+        let [old, new] = [TrackId([1; 16]), TrackId([2; 16])];
+        let wave = |pitch: f32, n: usize| 0.3 * ((n / 2) as f32 * pitch).sin();
+        let mut store = FrameStore::new(1 << 20);
+        for (track, pitch) in [(old, 0.13), (new, 0.07)] {
+            let sound = Vec::from_iter((0..60 * FRAME_VALUES).map(|n| wave(pitch, n)));
+            for (packet, k) in encoded(&sound).iter().zip(0..) {
+                store.keep(Asset::Audio(track), k, packet);
+            }
+        }
+        let progress = |k: u64| (k - 20) as f32 / 30.0;
+        let recipe = |FrameIndex(k)| Recipe {
+            music: match k {
+                ..20 => Sound::Stored(Asset::Audio(old), k),
+                _ => Sound::Stored(Asset::Audio(new), k - 20),
+            },
+            outgoing: (20..50).contains(&k).then(|| Outgoing {
+                track: old,
+                packet: k,
+                progress: [progress(k), progress(k + 1)],
+            }),
+            gain: [1.0; 2],
+            voice: None,
+        };
+        let (mut leader, mut heir) = (Mixer::default(), Mixer::default());
+        let heard = decoded((0..60).map(|k| match k {
+            ..20 => store.packet(old, k).unwrap().to_vec(),
+            20..35 => leader.mix(FrameIndex(k), &recipe, None, &store).unwrap(),
+            35..50 => heir.mix(FrameIndex(k), &recipe, None, &store).unwrap(),
+            _ => store.packet(new, k - 20).unwrap().to_vec(),
+        }));
+        for (n, heard) in heard.iter().enumerate().skip(10 * FRAME_VALUES) {
+            let faded = n.saturating_sub(20 * FRAME_VALUES);
+            let angle = (faded as f32 / (30 * FRAME_VALUES) as f32).min(1.0) * FRAC_PI_2;
+            let expected = angle.cos() * wave(0.13, n - 2 * LOOKAHEAD)
+                + angle.sin() * wave(0.07, faded.saturating_sub(2 * LOOKAHEAD));
+            let frame = n / FRAME_VALUES;
+            assert!(
+                (heard - expected).abs() < 0.03,
+                "frame {frame}: {heard}, not {expected}"
+            );
+        }
+    }
+
+    #[test]
     fn music_stays_aligned_when_mixing_starts_is_taken_over_or_ends() {
         let track = TrackId([1; 16]);
         let mut store = FrameStore::new(1 << 20);
@@ -283,6 +361,7 @@ mod tests {
         }
         let recipe = |index: FrameIndex| Recipe {
             music: Sound::Stored(Asset::Audio(track), index.0),
+            outgoing: None,
             gain: [1.0; 2],
             voice: None,
         };

@@ -1,7 +1,8 @@
 //! The line with which a command confirms an edit of the site.
 
 use crate::features::site::routes::options::{
-    NameSite, RemoveStation, SetGuestNetworks, SetGuests, SetMaxVolume, SetUnicast, SetWishLimit,
+    NameSite, RemoveStation, SetCrossfade, SetGuestNetworks, SetGuests, SetMaxVolume, SetUnicast,
+    SetWishLimit,
 };
 use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom, Tune};
 use lanradio_core::site::GuestMode;
@@ -87,6 +88,15 @@ impl Confirm for SetUnicast {
     fn confirmation(&self) -> String {
         let state = if self.on { "on" } else { "off" };
         format!("turned separate streams {state} for new stations")
+    }
+}
+
+impl Confirm for SetCrossfade {
+    fn confirmation(&self) -> String {
+        match self.crossfade_ms {
+            0 => "turned the crossfade off".into(),
+            ms => format!("set the crossfade to {} s", f64::from(ms) / 1e3),
+        }
     }
 }
 

@@ -63,6 +63,8 @@ pub struct Report {
     pub guest_networks: Vec<String>,
     /// Whether new stations send their music only by unicast.
     pub unicast: bool,
+    /// By how much songs overlap; 0 if they do not.
+    pub crossfade_ms: u64,
     /// The state of the timetable and the alarm.
     pub timetable: Summary,
     /// What is wrong in the site, the worst first.
@@ -265,6 +267,7 @@ impl Report {
             wish_limit: guests.wish_limit,
             guest_networks: Vec::from_iter(site.guest_networks().iter().map(ToString::to_string)),
             unicast: site.is_unicast(),
+            crossfade_ms: site.crossfade().as_millis() as u64,
             ..self
         }
     }

@@ -26,6 +26,7 @@ commands! {
     OPTIONS;
     "/api/v1/site/name" => NameSite,
     "/api/v1/site/max-volume" => SetMaxVolume,
+    "/api/v1/site/crossfade" => SetCrossfade,
     "/api/v1/site/guests" => SetGuests,
     "/api/v1/site/wish-limit" => SetWishLimit,
     "/api/v1/site/networks" => SetGuestNetworks,
@@ -66,6 +67,25 @@ impl Command for SetMaxVolume {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         apply(&cx, Edit::MaxVolume(self.percent)).await
+    }
+}
+
+/// Let each song fade into the next.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SetCrossfade {
+    /// By how much songs overlap, up to 10,000. It is 0 at first, which means no crossfade.
+    #[cfg_attr(test, schemars(range(max = lanradio_core::site::MAX_CROSSFADE_MS)))]
+    pub(crate) crossfade_ms: u16,
+}
+
+impl Command for SetCrossfade {
+    type Request = EditSite;
+    type Response = Done;
+    const REFUSED: &[&str] = &["on"];
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
+        apply(&cx, Edit::Crossfade(self.crossfade_ms)).await
     }
 }
 

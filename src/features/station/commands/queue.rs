@@ -255,7 +255,7 @@ fn carry_out(
     match *command {
         QueueCommand::Next => send(client, &Next { song: None }),
         QueueCommand::Previous => send(client, &Previous {}),
-        QueueCommand::Pause => send(client, &Pause {}),
+        QueueCommand::Pause => send(client, &Pause { fade: false }),
         QueueCommand::Resume => send(client, &Resume {}),
         QueueCommand::Toggle => send(client, &Toggle {}),
         QueueCommand::Clear => send(client, &Clear {}),

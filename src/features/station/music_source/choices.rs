@@ -77,6 +77,7 @@ pub(super) fn first_place(when: When, enqueue: &Enqueue) -> Place {
         When::Replace => Place::Instead {
             command: enqueue.number,
             keeps_wishes: enqueue.keep_wishes,
+            fades: enqueue.fade,
         },
     }
 }

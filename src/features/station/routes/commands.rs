@@ -169,7 +169,11 @@ impl Command for Seek {
 /// Pause the music.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct Pause {}
+pub(crate) struct Pause {
+    /// Whether the music fades out over 4 s first, as it does at closing time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) fade: bool,
+}
 
 impl Command for Pause {
     type Request = ChangeQueue;
@@ -177,7 +181,12 @@ impl Command for Pause {
     const IGNORED: &[Ignored] = &[Ignored::Any(&["song"])];
 
     async fn handle(self, cx: Context<ChangeQueue>) -> HttpResult<Done> {
-        change(cx, Change::Pause).await
+        let pause = if self.fade {
+            Change::FadeOut
+        } else {
+            Change::Pause
+        };
+        change(cx, pause).await
     }
 }
 

@@ -95,6 +95,7 @@ fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
         start_copy: given.start_copy.unwrap_or(0),
         when,
         keep_wishes: given.keep_wishes && when == When::Replace,
+        fade: given.fade && when == When::Replace,
         shuffle: given.shuffle,
         repeat: given.repeat,
         interlude: given.interlude,

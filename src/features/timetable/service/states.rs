@@ -219,7 +219,8 @@ impl States {
                 let waits = library.is_scanning() && self.machine.waits_for_scan(&station);
                 let name = Name { text: music, kind };
                 let failure = match library.replacement(&station, &name, shuffle, number, &saved) {
-                    Ok(request) if !waits || MusicKind::is_radio(kind, &name.text, &saved) => {
+                    Ok(mut request) if !waits || MusicKind::is_radio(kind, &name.text, &saved) => {
+                        request.enqueue.fade = true;
                         let doubt = library.doubt_about(&name).map(Notice::Warning);
                         outputs.extend(doubt.map(Output::from));
                         let reply = self.await_station(station, false, now).map(drop);
@@ -259,19 +260,19 @@ impl States {
         }
     }
 
-    /// The request that pauses a station.
+    /// The request that fades a station out, and pauses it.
     fn pause(&mut self, station: String, number: u64, cx: &Context<'_>) -> Output {
         let reply = self.await_station(station.clone(), true, cx.now());
         let own = cx.site.presence().station.as_deref();
         if own.is_some_and(|own| is_same_name(own, &station)) && is_on_air(cx.node) {
             let request = ChangeQueue {
                 number,
-                change: Change::Pause,
+                change: Change::FadeOut,
             };
             let reply = reply.map(drop);
             Output::Request(Call { request, reply }.into())
         } else {
-            let body = Value::from(with_id(&Pause {}, number));
+            let body = Value::from(with_id(&Pause { fade: true }, number));
             let request = ForwardCommand {
                 station,
                 path: Pause::PATH.into(),

@@ -74,6 +74,7 @@ const OBEYED: &str = r#"
     site/name             | {"name":"Nord"}                             | SiteName(Some("Nord"))
     site/max-volume       | {"percent":60}                              | MaxVolume(Some(60))
     site/max-volume       | {}                                          | MaxVolume(None)
+    site/crossfade        | {"crossfade_ms":5000}                       | Crossfade(5000)
     site/guests           | {"on":true}                                 | Guests(WishesAndUploads)
     site/guests           | {"on":true,"uploads":false}                 | Guests(Wishes)
     site/wish-limit       | {"limit":5}                                 | WishLimit(5)
@@ -167,7 +168,7 @@ const HARMLESS: &str = "
     name              | site/remove site/tune                  |
     percent           | site                                   | site/test-sound
     by muted          | site                                   | site/max-volume
-    on                | site                                   | site/max-volume site/wish-limit site/networks site/tune
+    on                | site                                   | site/max-volume site/crossfade site/wish-limit site/networks site/tune
     limit             | site                                   | site/max-volume site/guests
     position to       | radios                                 |
     address to        | radios playlists/rename                |
@@ -182,7 +183,7 @@ const HARMLESS: &str = "
 ";
 const PLAYBACK: &str =
     "next previous play seek pause resume toggle remove move clear shuffle repeat undo volume";
-const OPTIONS: &str = "site/name site/max-volume site/guests site/wish-limit site/networks site/unicast site/remove-station";
+const OPTIONS: &str = "site/name site/max-volume site/crossfade site/guests site/wish-limit site/networks site/unicast site/remove-station";
 
 #[test]
 fn every_command_makes_its_request_with_the_described_permission() {

@@ -150,6 +150,7 @@ impl Staff {
         self.send("site/guests", json!({"on": true, "uploads": true}));
         self.send("site/wish-limit", json!({"limit": 7}));
         self.send("site/networks", json!({"networks": ["10.88.0.0/24"]}));
+        self.send("site/crossfade", json!({"crossfade_ms": 3_000}));
         self.send("site/unicast", json!({"on": true}));
         self.send("schedule/zone", json!({"zone": "Europe/Paris"}));
     }

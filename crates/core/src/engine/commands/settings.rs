@@ -54,6 +54,11 @@ impl Engine {
         self.node.set_timetable_requests(requests);
     }
 
+    /// Sets by how much songs overlap while this node leads.
+    pub fn set_crossfade(&mut self, overlap: std::time::Duration) {
+        self.node.set_crossfade(overlap);
+    }
+
     /// Sets whether a user is viewing the queue here.
     pub fn set_watched(&mut self, watched: bool) {
         self.node.set_watched(watched);

@@ -18,7 +18,9 @@ use super::refusal::Refusal;
 use super::renames;
 use super::room_settings::RoomSetting;
 use super::saved::SavedEdit;
-use super::schema::{self, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
+use super::schema::{
+    self, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text,
+};
 use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
 pub use backups::{backup, backup_with_stations};
@@ -64,6 +66,8 @@ pub enum Edit {
     GuestNetworks(Vec<Network>),
     /// Limits the number of each guest's requests that may wait in a queue.
     WishLimit(u16),
+    /// Sets by how many milliseconds songs overlap.
+    Crossfade(u16),
     /// Chooses whether new stations keep their media off multicast.
     Unicast(bool),
     /// Changes a playlist or a radio.
@@ -137,6 +141,7 @@ impl Edit {
             Edit::Guests(_) => "set what guests may do".into(),
             Edit::GuestNetworks(_) => "set the guest networks".into(),
             Edit::WishLimit(_) => "set the limit of wishes".into(),
+            Edit::Crossfade(_) => "set the crossfade".into(),
             Edit::Unicast(_) => "switched separate streams".into(),
             Edit::Saved(edit) => edit.describe(),
             Edit::Timetable(_, what) => what.clone(),
@@ -193,6 +198,15 @@ pub(super) fn effect(
         Edit::WishLimit(_) => {
             return Err(Refusal::Invalid(format!(
                 "use a limit from 1 to {MAX_WISH_LIMIT} wishes"
+            )));
+        }
+        Edit::Crossfade(ms @ ..=MAX_CROSSFADE_MS) => {
+            editor.set_setting(schema::CROSSFADE, Some(number(ms)))
+        }
+        Edit::Crossfade(_) => {
+            return Err(Refusal::Invalid(format!(
+                "use a crossfade of at most {} seconds",
+                MAX_CROSSFADE_MS / 1_000
             )));
         }
         Edit::Unicast(is_on) => editor.set_setting(schema::UNICAST, Some(Value::Flag(is_on))),

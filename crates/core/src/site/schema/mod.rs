@@ -54,6 +54,8 @@ pub(super) const GUESTS: &str = "guests";
 pub(super) const GUEST_UPLOADS: &str = "guest_uploads";
 pub(super) const GUEST_NETWORKS: &str = "guest_networks";
 pub(super) const WISH_LIMIT: &str = "wish_limit";
+/// By how many milliseconds songs overlap.
+pub(super) const CROSSFADE: &str = "crossfade_ms";
 /// New stations put no media on multicast.
 pub(super) const UNICAST: &str = "unicast";
 /// The process to which the row of a non-resident speaker applies. Every plain `listen` therefore starts afresh.
@@ -75,6 +77,9 @@ pub const OFF: &str = "off";
 
 /// The highest value of the limit on one guest's requests.
 pub const MAX_WISH_LIMIT: u16 = 100;
+
+/// The longest crossfade. Nodes keep a song for this long after its span on the timeline.
+pub const MAX_CROSSFADE_MS: u16 = 10_000;
 
 /// The volume limit of a site that has not chosen one. More than that amplifies the music.
 pub(super) const DEFAULT_MAX_VOLUME: u16 = 100;
@@ -319,6 +324,7 @@ pub(super) fn is_valid(key: &Key, value: &Value) -> bool {
         VOLUME | WEIGHT | MAX | FIXED_MAX => as_percent(value).is_some(),
         GUEST_NETWORKS => networks::from_value(value).is_some(),
         WISH_LIMIT => as_wish_limit(value).is_some(),
+        CROSSFADE => as_crossfade_ms(value).is_some(),
         MUTED | RESIDENT | GUESTS | GUEST_UPLOADS | UNICAST => {
             matches!(value, Some(Value::Flag(_)))
         }
@@ -427,6 +433,11 @@ fn as_percent(value: Option<&Value>) -> Option<u16> {
     u16::try_from(as_number(value)?)
         .ok()
         .filter(|percent| *percent <= MAX_VOLUME)
+}
+
+pub(super) fn as_crossfade_ms(value: Option<&Value>) -> Option<u16> {
+    let ms = u16::try_from(as_number(value)?).ok();
+    ms.filter(|ms| *ms <= MAX_CROSSFADE_MS)
 }
 
 pub(super) fn as_wish_limit(value: Option<&Value>) -> Option<u16> {

@@ -208,6 +208,8 @@ struct NodeContext {
     expects_sound: bool,
     /// The timetable's requests, whose songs this node shuffles and trims while it leads.
     timetable: TimetableRequests,
+    /// By how much songs overlap while this node leads.
+    crossfade: Duration,
     outbox: commands::Outbox,
     edits: history::Edits,
 
@@ -284,6 +286,7 @@ impl Node {
             live: None,
             expects_sound: false,
             timetable: TimetableRequests::default(),
+            crossfade: Duration::ZERO,
             outbox: commands::Outbox::default(),
             edits: history::Edits::default(),
             volume: None,

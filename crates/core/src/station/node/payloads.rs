@@ -122,13 +122,15 @@ impl NodeContext {
             return Some(kept.into());
         }
         let has_music = stored.is_some() || recipe.music == Sound::Silence;
-        let has_voice = recipe
-            .voice
-            .is_none_or(|(voice, k)| frames.packet(voice, k).is_some());
+        let outgoing = recipe.outgoing.map(|old| (old.track, old.packet));
+        let has_overlay = [recipe.voice, outgoing]
+            .into_iter()
+            .flatten()
+            .all(|(track, k)| frames.packet(track, k).is_some());
         let live_due = match purpose {
             Use::Lead(due) => matches!(recipe.music, Sound::Live(_)).then_some(due),
             Use::Cover if has_music => None,
-            Use::Copy if has_music && has_voice => None,
+            Use::Copy if has_music && has_overlay => None,
             Use::Cover | Use::Copy => return None,
         };
         let payload = frames.mix(index, &|index| timeline.recipe(index), live_due)?;

@@ -36,6 +36,11 @@ impl Node {
         self.ctx.timetable = requests;
     }
 
+    /// Sets by how much songs overlap while this node leads.
+    pub(crate) fn set_crossfade(&mut self, overlap: std::time::Duration) {
+        self.ctx.crossfade = overlap;
+    }
+
     fn accept_proposal(&mut self, bytes: &[u8]) -> Result<(), ProposalError> {
         let queue = self.ctx.session.plan.queue();
         let peers = self.peers();

@@ -143,10 +143,12 @@ impl Plan {
         let mut shown = index;
         // Several skips may be pending; show the last target.
         for (span, next) in spans.clone().zip(spans.skip(1)) {
+            let crossfade = self.timeline.overlay().crossfade_at(next.first);
             match span.joint() {
                 Some(Joint::Beginning | Joint::Lap) if next.entry() == span.entry() => {}
                 // Cuts are made at the horizon. A span that ends later was not cut, even if its song has since been encoded again.
                 _ if next.first > index.plus(MAX_CUT_DISTANCE) => break,
+                _ if crossfade.is_some_and(|crossfade| crossfade.start == next.first) => break,
                 None if span.entry().is_some() && played_to_end(&self.queue, span).is_none() => {
                     shown = next.first
                 }

@@ -85,6 +85,9 @@ impl Planning<'_> {
         if matches!(change, Change::Clear | Change::Shuffle) {
             self.start_chosen();
         }
+        if matches!(change, Change::Pause | Change::Resume | Change::Toggle) {
+            self.finish_slow_pause();
+        }
         match change {
             Change::Announce {
                 voice,
@@ -102,6 +105,7 @@ impl Planning<'_> {
             | Change::SeekIn(..)
             | Change::SeekBy(_)
             | Change::Pause
+            | Change::FadeOut
             | Change::Toggle
             | Change::Idle(true)
                 if is_live =>
@@ -135,11 +139,15 @@ impl Planning<'_> {
             }
             Change::SeekBy(by) => self.seek(|at| at.saturating_add_signed(by))?,
             Change::Pause | Change::Toggle if !is_paused => self.pause(Pause::User),
-            Change::Pause if pause == Some(Pause::Idle) => self.apply(Op::Pause(Some(Pause::User))),
+            Change::FadeOut if !is_paused => self.pause_slowly(),
+            Change::Pause | Change::FadeOut if pause == Some(Pause::Idle) => {
+                self.apply(Op::Pause(Some(Pause::User)))
+            }
             Change::Idle(true) if !is_paused => self.pause(Pause::Idle),
             Change::Idle(false) if pause == Some(Pause::Idle) => self.apply(Op::Pause(None)),
             Change::Resume | Change::Toggle if is_paused => self.apply(Op::Pause(None)),
-            Change::Pause | Change::Resume | Change::Toggle | Change::Idle(_) => {}
+            Change::Pause | Change::FadeOut | Change::Resume | Change::Toggle | Change::Idle(_) => {
+            }
             Change::Remove(id) => self.delete(self.song(id)?.id, number),
             Change::Undo { target, in_library } => self.undo(target, in_library, number)?,
             Change::Confirm(request) => {
@@ -357,7 +365,7 @@ impl Planning<'_> {
     }
 
     /// Ends the run at the horizon. The song resumes with the first frame that was not heard.
-    fn pause(&mut self, pause: Pause) {
+    pub(super) fn pause(&mut self, pause: Pause) {
         let horizon = self.horizon();
         let hushed = &self.air.hushed;
         // An earlier run has been heard to its end, even if this one began less than a buffer ago.

@@ -54,12 +54,19 @@ impl Planning<'_> {
     }
 
     /// Replaces the queue, unless the request with the number `command` has done so already.
-    pub(super) fn replace(&mut self, entries: Vec<SharedEntry>, command: u64, keeps_wishes: bool) {
+    pub(super) fn replace(
+        &mut self,
+        entries: Vec<SharedEntry>,
+        command: u64,
+        keeps_wishes: bool,
+        fades: bool,
+    ) {
         let request = RequestId::Command(command);
         if self.plan.queue().receipt(request).is_some() {
             return;
         }
         self.plan.jump = None;
+        self.planner.fades_outgoing = fades;
         let horizon = self.horizon();
         let was_sounding = self.is_sounding();
         let heard = self.heard().ok().or(self.plan.queue().cued());
@@ -163,7 +170,7 @@ impl Planning<'_> {
     }
 
     /// Whether a song is playing, as opposed to a pause, live sound or the wait for a chosen song.
-    fn is_sounding(&self) -> bool {
+    pub(super) fn is_sounding(&self) -> bool {
         let queue = self.plan.queue();
         !self.air.is_idle
             && !queue.is_paused()
@@ -181,7 +188,10 @@ impl Planning<'_> {
     /// Stops the current song and dismisses it. The next one is cued, so that users see it even if it has to be waited for.
     fn cut_to_next(&mut self) {
         self.unschedule();
-        self.stop_song();
+        let fades = std::mem::take(&mut self.planner.fades_outgoing) && self.is_sounding();
+        if !(fades && self.fade_into_replacement()) {
+            self.stop_song();
+        }
         self.plan.jump = None;
         self.apply(Op::Dismiss);
         if let Some((next, _)) = self.next_song() {

@@ -8,13 +8,15 @@
 //! * `proposals`: what the owners of songs ask for
 //! * `schedule`: appending the next song, and taking songs back
 //! * `laps`: a new order for each lap of a shuffled loop
-//! * `trimming`: ending background music where its sound ends
+//! * `trimming`: the joint between two songs; `audible`: where their sound begins and ends; `fades`: ending a song gently
 //! * `lead_in`: time for sound devices to open after a long silence
 //! * `losses`: owners that are gone, and packets that nobody can copy
 //! * `voices`: announcements
 
+mod audible;
 mod commands;
 mod edits;
+mod fades;
 mod laps;
 mod lead_in;
 mod losses;
@@ -32,6 +34,7 @@ use super::plan::Plan;
 use super::queue::{Entry, EntryId, Op, Proposal, ProposalError, Queue};
 use super::random::Random;
 use super::replication::{Copier, Peers};
+use audible::Edges;
 pub use commands::{first_to_hush, heard_song};
 use lanradio_wire::frames::Frames;
 use lanradio_wire::time::Instant;
@@ -40,7 +43,6 @@ use lead_in::LeadIn;
 pub use lead_in::{CLOSE_AFTER, KEEP_IN_PAUSE};
 pub use quick_cut::LATEST_CUT_FRAMES;
 pub use schedule::after_live;
-use trimming::SilentEnd;
 
 /// The distance from a standby's base to its horizon, in frames.
 pub const HORIZON_FRAMES: u64 = 25;
@@ -73,7 +75,13 @@ pub struct Planner {
     deleted_at: Option<Instant>,
     /// The song of the pending jump with the number of its frames that are here, and since when that has not changed.
     chosen: Option<((EntryId, u64), Instant)>,
-    silent_end: Option<SilentEnd>,
+    edges: Edges,
+    /// The first index of the latest span whose joint with the next song has been trimmed, or is to be played in full.
+    trimmed: Option<FrameIndex>,
+    /// The song whose inaudible beginning was skipped last, and the frame with which it starts.
+    late_start: Option<(EntryId, u64)>,
+    /// The latest replacement of the queue is the timetable's.
+    fades_outgoing: bool,
     lead_in: LeadIn,
     notices: VecDeque<Notice>,
 }
@@ -120,6 +128,8 @@ pub struct Air {
     pub has_live: bool,
     /// The timetable's requests for this station.
     pub timetable: TimetableRequests,
+    /// The number of frames by which songs overlap.
+    pub crossfade_frames: u64,
 }
 
 /// The numbers of the requests by which the timetable has put music on a station.
@@ -157,7 +167,10 @@ impl Planner {
             begun: None,
             deleted_at: None,
             chosen: None,
-            silent_end: None,
+            edges: Edges::default(),
+            trimmed: None,
+            late_start: None,
+            fades_outgoing: false,
             lead_in: LeadIn::default(),
             notices: VecDeque::new(),
         }

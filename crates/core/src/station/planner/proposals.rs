@@ -47,8 +47,9 @@ impl Planning<'_> {
                     Place::Instead {
                         command,
                         keeps_wishes,
+                        fades,
                     },
-                ) => self.replace(entries, command, keeps_wishes),
+                ) => self.replace(entries, command, keeps_wishes, fades),
                 Op::Add(ref entries, _)
                     if entries
                         .iter()

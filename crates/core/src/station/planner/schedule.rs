@@ -34,7 +34,7 @@ impl Planning<'_> {
         self.cut_lost(next);
         self.switch_fallback();
         self.shuffle_laps();
-        self.trim_silence();
+        self.shape_joint();
         while self.close_last_span(next) && !self.plan.timeline.is_live() {
             let timeline = &self.plan.timeline;
             let is_far_enough = timeline.end() >= next.plus(PLANNED_FRAMES);
@@ -85,17 +85,10 @@ impl Planning<'_> {
         let end = span.end().map_or(end, |span_end| span_end.min(end));
         let is_superseded = self.plan.queue().cued().is_some() && !self.plan.is_fallback(span);
         let resumed = self.plan.music_at(from).filter(|_| !is_superseded);
-        self.cut(end);
+        self.fade_out(from..end);
         if let Some((song, frame)) = resumed {
             self.apply(Op::Cue(song, frame));
         }
-        self.plan.timeline.change_overlay(|overlay| {
-            let fades = end > from;
-            if fades {
-                overlay.fade(from..end, false);
-            }
-            fades
-        });
     }
 
     /// Ends the timeline before `index`. The songs that were to begin there or later get their turn again.
@@ -130,8 +123,19 @@ impl Planning<'_> {
         else {
             return;
         };
-        let follows_in_order = next.is_beginning();
-        self.cut(next.first);
+        let follows_in_order =
+            next.is_beginning() || next.position_at(next.first) == self.planner.late_start;
+        let joint = next.first;
+        let crossfade = timeline.overlay().crossfade_at(joint);
+        let first = timeline.span_at(joint.minus(1)).map(|span| span.first);
+        self.cut(joint);
+        self.planner.trimmed = None;
+        // The song gets back the frames that were to fade into the next one.
+        if let Some((crossfade, first)) = crossfade.zip(first)
+            && crossfade.start == joint
+        {
+            self.plan.timeline.close(crossfade.end.since(first));
+        }
         if follows_in_order {
             self.apply(Op::Pass(current));
         }

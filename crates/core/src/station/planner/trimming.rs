@@ -1,98 +1,137 @@
-//! Trimming of the silence at the end of background music.
+//! The joint between two songs: trimming of what is inaudible in background music, and the crossfade.
 //!
-//! The leader ends the song's span early, as a skip would. The encoding stays whole, so the same packets serve an album, a single song and
-//! a resident's cache, and music that was encoded before a `shuffle` is trimmed too.
+//! The leader ends the first song's span early, as a skip would, and starts the second one late, as a seek would. The encodings stay whole,
+//! so the same packets serve an album, a single song and a resident's cache, and music that was encoded before a `shuffle` is trimmed too.
+//! All this is decided as late as possible, because users may change the queue until then.
 
-use super::{PLANNED_FRAMES, Planning};
-use crate::station::queue::{Entry, Queue, SharedEntry, Turn};
-use lanradio_wire::asset::Asset;
-use lanradio_wire::frames::Frames;
-use lanradio_wire::{FrameIndex, TrackId};
+use super::{HORIZON_FRAMES, PLANNED_FRAMES, Planning};
+use crate::station::mix::FADE;
+use crate::station::queue::{Entry, Op, Queue, SharedEntry, Turn};
+use lanradio_wire::FrameIndex;
+use lanradio_wire::asset::{Asset, Joint};
 
-/// The silence that is still played: 0.3 s, so that two songs do not run into each other.
+/// The inaudible frames that are still played, fading out: 0.3 s, so that two songs do not run into each other.
 const KEPT_FRAMES: u64 = 15;
-/// The frames that are decoded in one step of the leader. The search is spread over steps, so that it does not delay a packet.
-const STEP_FRAMES: u64 = 25;
+/// An inaudible beginning is played if it has no more frames than this: 0.4 s.
+const KEPT_BEGINNING: u64 = 20;
 
-/// The search for the last sound of an encoding, backwards from its end.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct SilentEnd {
-    encoding: TrackId,
-    /// All frames from this one on are silent.
-    silent_from: u64,
-    /// The frame before `silent_from` has sound.
-    is_found: bool,
-    /// The first index of the span that has been trimmed, or is to be played in full.
-    decided: Option<FrameIndex>,
-}
-
-impl SilentEnd {
-    /// Takes a step, and returns the first frame of the silence once that is known. A file that is all silence has none.
-    fn search(&mut self, frames: &dyn Frames) -> Option<u64> {
-        let from = self.silent_from.saturating_sub(STEP_FRAMES);
-        let is_held = from + frames.held_from(self.encoding, from) >= self.silent_from;
-        if !self.is_found && from < self.silent_from && is_held {
-            let last = frames.last_sound(self.encoding, from..self.silent_from);
-            self.is_found = last.is_some();
-            self.silent_from = last.map_or(from, |last| last + 1);
-        }
-        self.is_found.then_some(self.silent_from)
-    }
+/// The end of the song at the horizon.
+struct Ending {
+    song: SharedEntry,
+    /// The first index of its span.
+    first: FrameIndex,
+    /// One past the last index of its span.
+    end: FrameIndex,
+    /// One past the index of its last audible frame.
+    audible_end: FrameIndex,
+    /// The song that is scheduled after it, and the frame with which that one would start if it were trimmed.
+    next: Option<(SharedEntry, u64)>,
 }
 
 impl Planning<'_> {
-    /// Ends the song at the horizon shortly after its last sound, if it is background music. That is decided as late as possible, because
-    /// users may change the queue until then.
-    pub(super) fn trim_silence(&mut self) {
+    /// Crossfades or trims the joint after the song at the horizon, once that is near.
+    pub(super) fn shape_joint(&mut self) {
         let horizon = self.horizon();
-        let Some((song, first, end)) = self.poll_silent_end(horizon) else {
+        let Some(ending) = self.poll_ending(horizon) else {
             return;
         };
-        if end > horizon.plus(PLANNED_FRAMES) {
-            return;
-        }
-        if let Some(search) = &mut self.planner.silent_end {
-            search.decided = Some(first);
-        }
-        if self.is_background(&song) {
+        let is_near = |index: FrameIndex| index <= horizon.plus(PLANNED_FRAMES);
+        let overlap = ending.audible_end.minus(self.air.crossfade_frames);
+        let overlap = overlap.max(horizon.plus(1));
+        let end = ending.audible_end.plus(KEPT_FRAMES).max(horizon.plus(1));
+        if is_near(overlap) && self.can_crossfade(&ending, overlap) {
             self.unschedule();
-            self.cut(end);
-            self.update_run_end(end);
+            self.cut_with_tail(overlap..ending.audible_end);
+            self.skip_beginning(&ending);
+            self.update_run_end(overlap);
+        } else if is_near(end.min(ending.end)) && self.planner.trimmed != Some(ending.first) {
+            self.trim(&ending, end);
+            self.planner.trimmed = Some(ending.first);
         }
     }
 
-    /// The song at the horizon, the first index of its span, and where trimming would end that span. `None` while that is unknown, and if
-    /// there is nothing to trim.
-    fn poll_silent_end(
-        &mut self,
-        horizon: FrameIndex,
-    ) -> Option<(SharedEntry, FrameIndex, FrameIndex)> {
-        let span = self.plan.timeline.span_at(horizon)?;
+    /// The end of the song at the horizon. `None` while its last sound is unknown, and if its span ends before that sound.
+    fn poll_ending(&mut self, horizon: FrameIndex) -> Option<Ending> {
+        let timeline = &self.plan.timeline;
+        let span = timeline.span_at(horizon)?;
         let (audio @ Asset::Audio(encoding), from) = span.packet_at(span.first)? else {
             return None;
         };
         let song = self.plan.entry_of(audio).filter(|song| song.is_whole())?;
-        let search = &mut self.planner.silent_end;
-        search.take_if(|search| search.encoding != encoding);
-        let search = search.get_or_insert(SilentEnd {
-            encoding,
-            silent_from: song.frames()?,
-            is_found: false,
-            decided: None,
-        });
-        let kept = (search.search(self.frames)? + KEPT_FRAMES).saturating_sub(from);
-        let end = span.first.plus(kept).max(horizon.plus(1));
-        let is_open = search.decided != Some(span.first) && end < span.end()?;
-        is_open.then(|| (song.clone(), span.first, end))
+        let end = span.end()?;
+        let edges = &mut self.planner.edges;
+        let audible = edges.poll_end(encoding, song.frames()?, self.frames)?;
+        let mut later = timeline.spans_from(end);
+        let next = later.find(|next| next.joint() != Some(Joint::Ending));
+        let next = next.filter(|next| next.is_beginning());
+        let next = next.and_then(|next| self.plan.entry_of(next.asset()?));
+        let next = next
+            .filter(|next| next.expected_frames().is_some())
+            .map(|next| {
+                let start = edges.poll_start(next.encoding, self.frames);
+                let start = start.filter(|start| *start > KEPT_BEGINNING);
+                (next.clone(), start.map_or(0, |start| start - FADE))
+            });
+        let audible_end = span.first.plus(audible.saturating_sub(from));
+        (audible_end <= end).then(|| Ending {
+            song: song.clone(),
+            first: span.first,
+            end,
+            audible_end,
+            next,
+        })
+    }
+
+    /// Whether a song can fade into the next one from frame `overlap` on.
+    fn can_crossfade(&self, ending: &Ending, overlap: FrameIndex) -> bool {
+        let (song, Some((next, start))) = (&ending.song, &ending.next) else {
+            return false;
+        };
+        let frames = ending.audible_end.since(overlap);
+        let is_long = |song: &Entry| song.expected_frames() >= Some(2 * self.air.crossfade_frames);
+        let is_album = are_on_one_album(song, next) && !self.plan.queue().is_shuffled(song);
+        frames >= HORIZON_FRAMES
+            && song.id != next.id
+            && !is_album
+            && is_long(song)
+            && is_long(next)
+            && self.frames.held_from(next.encoding, *start) >= frames
+            && self.tail_frames(overlap) >= frames
+    }
+
+    /// Ends a song of background music before `end`, and starts the next one shortly before its first sound.
+    fn trim(&mut self, ending: &Ending, end: FrameIndex) {
+        let trims_end = end < ending.end && self.is_background(&ending.song);
+        let next = ending.next.as_ref();
+        let trims_start = next.is_some_and(|(next, start)| *start > 0 && self.is_background(next));
+        if !trims_end && !trims_start {
+            return;
+        }
+        self.unschedule();
+        if trims_end {
+            self.fade_out(end.minus(KEPT_FRAMES).max(self.horizon())..end);
+        }
+        if trims_start {
+            self.skip_beginning(ending);
+        }
+        self.update_run_end(end.min(ending.end));
+    }
+
+    fn skip_beginning(&mut self, ending: &Ending) {
+        let coming = self.next_song().or_else(|| self.next_fallback());
+        if let Some((next, start @ 1..)) = &ending.next
+            && coming.is_some_and(|(coming, from)| coming.id == next.id && from == 0)
+        {
+            self.apply(Op::Cue(next.id, *start));
+            self.planner.late_start = Some((next.id, *start));
+        }
     }
 
     /// Whether a song is one of several that are shuffled, or that play as the fallback or for opening hours without being an album.
     fn is_background(&self, song: &Entry) -> bool {
         let queue = self.plan.queue();
         let neighbours = neighbours_of(song, queue);
-        let is_on_album = |other: &&SharedEntry| {
-            !song.label.album.is_empty() && other.label.album == song.label.album
-        };
+        let is_on_album = |other: &&SharedEntry| are_on_one_album(song, other);
         let mut requests = self.air.timetable.playing.into_iter().flatten();
         let mut is_unattended = || {
             song.turn == Turn::Fallback || requests.any(|number| song.intent.is_of_request(number))
@@ -101,6 +140,10 @@ impl Planning<'_> {
             && !queue.state().repeats_one
             && (queue.is_shuffled(song) || !neighbours.iter().any(is_on_album) && is_unattended())
     }
+}
+
+fn are_on_one_album(one: &Entry, other: &Entry) -> bool {
+    !one.label.album.is_empty() && one.label.album == other.label.album
 }
 
 /// The songs before and after this one in its list. The songs of a loop and its one-offs are not each other's neighbours.

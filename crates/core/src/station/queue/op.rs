@@ -174,6 +174,9 @@ pub enum Place {
         /// The wishes that are waiting stay.
         #[n(1)]
         keeps_wishes: bool,
+        /// The current song fades into the first new one.
+        #[n(2)]
+        fades: bool,
     },
 }
 

@@ -252,6 +252,7 @@ impl Timeline {
             music: self
                 .packet_at(index)
                 .map_or(other, |(asset, k)| Sound::Stored(asset, k)),
+            outgoing: self.overlay.outgoing(index),
             gain: self.overlay.gain(index),
             voice: self.overlay.spoken_at(index),
         }

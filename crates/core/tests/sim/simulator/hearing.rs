@@ -78,6 +78,8 @@ impl World {
         (next_track, next_k): (u32, u64),
         frames: u64,
     ) -> bool {
+        // The tests of crossfades check the outgoing song's frame, which is in the high half.
+        let [k, next_k] = [k, next_k].map(|k| k & u64::from(u32::MAX));
         let length = self.tracks.get(&track).copied().expect("a known track");
         // The plan changed: no more of the old track was available, and the new one has begun since.
         if next_k < frames {

@@ -72,16 +72,24 @@ impl Shelf {
 }
 
 impl Frames for Shelf {
-    /// A voice replaces the music entirely.
+    /// A voice replaces the music entirely. During a crossfade, the high half of the frame number is the outgoing song's.
     fn mix(
         &self,
         index: FrameIndex,
         recipe: &dyn Fn(FrameIndex) -> Recipe,
         _: Option<Instant>,
     ) -> Option<Vec<u8>> {
-        let Recipe { music, voice, .. } = recipe(index);
+        let Recipe {
+            music,
+            outgoing,
+            voice,
+            ..
+        } = recipe(index);
         let music = match music {
-            frames::Sound::Stored(asset, k) => (asset.id(), k),
+            frames::Sound::Stored(asset, k) => {
+                let outgoing = outgoing.filter(|old| self.packet(old.track, old.packet).is_some());
+                (asset.id(), k | outgoing.map_or(0, |old| old.packet << 32))
+            }
             frames::Sound::Live(k) => (OnAir::Live.id(), k),
             frames::Sound::Silence => (OnAir::Silence.id(), 0),
         };

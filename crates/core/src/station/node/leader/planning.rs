@@ -7,7 +7,7 @@ use crate::station::planner::{Air, Notice, Planning};
 use crate::station::queue::{MAX_PROPOSED, Op};
 use crate::station::replication::Peers;
 use crate::station::supplier::Supplier;
-use lanradio_wire::{FrameIndex, Slot};
+use lanradio_wire::{FRAME_MICROS, FrameIndex, Slot};
 
 impl Leader {
     /// Runs one step of the planner. Returns `None` if the plan is frozen for a handover.
@@ -98,6 +98,7 @@ impl Leader {
             stays: ctx.expects_sound,
             has_live: ctx.live.is_some(),
             timetable: ctx.timetable,
+            crossfade_frames: ctx.crossfade.as_micros() as u64 / FRAME_MICROS,
         }
     }
 
