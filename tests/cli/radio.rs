@@ -4,10 +4,11 @@ use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
+use std::time::Duration;
 
-use testkit::{Process, Studio, named, run};
+use testkit::{Process, Studio, named, run, wait_until};
 
 use crate::scene::studio_with;
 
@@ -86,6 +87,42 @@ fn with_a_fallback_a_radio_is_retried_whatever_the_server_answered() {
     wait_for_title(&sender, "Back FM");
     sender.wait_stderr("HTTP 403");
     assert_eq!(sender.stderr().matches("trying again").count(), 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn radio_that_sends_faint_noise_gives_way_to_the_fallback_until_its_sound_returns() {
+    let studio = studio_with(&[("spare", 400)]);
+    let format = "-ac 2 -f mp3 -write_xing 0 -id3v2_version 0 -";
+    let line = format!("-v error -f lavfi -i anoisesrc=a=0.001:d=40:r=48000 {format}");
+    let noise = run(studio.program("ffmpeg").args(line.split(' '))).stdout;
+    let sound = sweep(&studio, 10.0, format);
+    let is_back = Arc::new(AtomicBool::new(false));
+    let has_sound = Arc::clone(&is_back);
+    let server = serve(move |_, _, mut client| {
+        write!(client, "ICY 200 OK\nicy-name: Dead FM\n\n")?;
+        client.write_all(&noise)?;
+        let mut pieces = noise.chunks_exact(noise.len() / 40).cycle();
+        while !has_sound.load(Ordering::Relaxed) {
+            client.write_all(pieces.next().unwrap())?;
+            thread::sleep(Duration::from_millis(500));
+        }
+        client.write_all(&sound)?;
+        client.read(&mut [0]).map(drop)
+    });
+    let sender = send(&studio, &format!("{server}/a --fallback spare.wav"));
+    sender.wait_stderr("no sound for 30 s");
+    wait_for_title(&sender, "Dead FM");
+    // The noise that was passed on plays first.
+    thread::sleep(Duration::from_secs(25));
+    wait_for_title(&sender, "spare");
+    is_back.store(true, Ordering::Relaxed);
+    wait_until("the radio's return", || {
+        let tracks = sender.events_named("track");
+        tracks
+            .last()
+            .is_some_and(|track| track["title"] == "Dead FM")
+    });
 }
 
 #[test]

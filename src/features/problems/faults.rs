@@ -121,7 +121,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
         Cause::RadioUnreachable => of_station(
             Code::RadioUnreachable,
-            &format!("the radio {subject} does not answer"),
+            &format!("the radio {subject} does not answer or has no sound"),
             "check the internet connection and the radio's address, or play something else",
             node,
             view,

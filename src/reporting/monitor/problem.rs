@@ -82,7 +82,7 @@ pub enum Code {
     Dropouts,
     /// A room plays later than the others, or cannot keep its clock close enough to the sender's.
     OutOfStep,
-    /// A radio does not answer.
+    /// A radio does not answer, or sends no sound.
     RadioUnreachable,
     /// A station keeps waiting for its music.
     StationWaiting,

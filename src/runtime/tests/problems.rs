@@ -296,7 +296,8 @@ fn radio_that_hangs_is_starting_and_is_blamed_for_the_silence_until_it_sounds() 
     world.assert_listed(&[]);
 }
 
-const RADIO_IS_GONE: &str = "In Counter, Terrace, the radio Gone FM does not answer.";
+const RADIO_IS_GONE: &str =
+    "In Counter, Terrace, the radio Gone FM does not answer or has no sound.";
 
 /// Saves a radio as Gone FM, and returns the request that plays it now.
 fn play_radio(world: &mut World, node: Id, address: &str) -> Enqueue {

@@ -77,6 +77,7 @@ pub struct Source {
     skipped_seconds: f64,
     /// The number of consecutive packets that could not be decoded.
     bad_packets: u32,
+    tap: Option<Tap>,
     leveller: Option<Box<Leveller>>,
     /// True if samples are not clipped although there is no leveller.
     keeps_peaks: bool,
@@ -86,6 +87,9 @@ pub struct Source {
 
 /// The result of reading a packet. The outer error is a panic.
 type Next = Result<Result<Option<Packet>, SymphoniaError>, String>;
+
+/// An observer of the decoded samples.
+type Tap = Box<dyn FnMut(&[f32]) + Send + Sync>;
 
 enum State {
     /// The first packet is decoded and waits in `planes`.
@@ -167,7 +171,15 @@ impl Source {
                 State::Ended => return Ok(0),
             }
         }
+        if let Some(tap) = &mut self.tap {
+            tap(&out[start..]);
+        }
         Ok(self.level(&mut out[start..]))
+    }
+
+    /// Makes [`Source::read`] show its samples to `tap` before their loudness is normalised.
+    pub fn set_tap(&mut self, tap: impl FnMut(&[f32]) + Send + Sync + 'static) {
+        self.tap = Some(Box::new(tap));
     }
 
     /// Makes [`Source::read`] hold back the final samples, which depend on the audio that follows. That is up to 20 ms when resampling, and
@@ -239,6 +251,7 @@ impl Source {
             delivered_seconds: 0.0,
             skipped_seconds: 0.0,
             bad_packets: 0,
+            tap: None,
             leveller: None,
             keeps_peaks: false,
             external: External::default(),

@@ -3,6 +3,7 @@
 //! The entries of a playlist play in order. A radio that has played once is retried for ever. If there is fallback music, an address that
 //! has not played yet is retried too, whatever its server answered: the server may be full, or hidden behind a Wi-Fi login page.
 
+mod dead_air;
 mod reception;
 mod reserve;
 
@@ -71,7 +72,7 @@ pub(super) fn encode(
     let mut encoder = RadioEncoder {
         item,
         to,
-        reception: Reception::new(track, encoding, to, labels.clone()),
+        reception: Reception::new(track, &name, encoding, to, labels.clone()),
         labels,
         is_live: Arc::default(),
         is_radio: false,
@@ -188,11 +189,13 @@ impl RadioEncoder<'_> {
         }
         let before = self.reception.frames();
         let artist = self.item.artist.as_deref();
-        let error = self
-            .reception
-            .receive(source, name, artist.unwrap_or_default())?;
-        let is_live =
-            is_live || self.is_live.load(Ordering::Relaxed) || is_endless && error.is_some();
+        let is_live = || is_live || self.is_live.load(Ordering::Relaxed);
+        // A radio with chunked encoding looks like a file of unknown length.
+        let may_be_live = || is_endless || is_live();
+        let error =
+            self.reception
+                .receive(source, name, artist.unwrap_or_default(), may_be_live)?;
+        let is_live = is_live() || is_endless && error.is_some();
         self.is_radio |= is_live && self.reception.frames() > before;
         Ok(error.map(Failure::from))
     }

@@ -1,7 +1,12 @@
 //! Encoding of successive streams into one track, with their titles.
+//!
+//! A radio without sound is read on, but its frames are dropped. So the station stalls, as it does when the connection breaks.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crossbeam_channel::{Receiver, SendError, Sender};
 
+use super::dead_air::{DEAD_AFTER_S, DeadAir};
 use super::reserve::Reserve;
 use crate::sources::encoder::{Encoded, Encoding, Title};
 use crate::sources::radio::{Label, title};
@@ -13,6 +18,8 @@ use lanradio_wire::TrackId;
 /// The track of one address.
 pub(super) struct Reception<'a> {
     track: TrackId,
+    /// The address, as messages show it.
+    address: &'a str,
     encoding: Encoding,
     to: &'a Sender<Encoded>,
     /// The latest label of the current stream.
@@ -21,6 +28,10 @@ pub(super) struct Reception<'a> {
     /// Messages that are held back until the reserve is full.
     held: Vec<Encoded>,
     reserve: Reserve,
+    /// The current source feeds it.
+    dead_air: Arc<Mutex<DeadAir>>,
+    /// True while frames are dropped for lack of sound.
+    is_dead: bool,
     frames: u64,
 }
 
@@ -37,6 +48,7 @@ struct Titles {
 impl<'a> Reception<'a> {
     pub(super) fn new(
         track: TrackId,
+        address: &'a str,
         encoding: Encoding,
         to: &'a Sender<Encoded>,
         labels: Receiver<Label>,
@@ -50,12 +62,15 @@ impl<'a> Reception<'a> {
         };
         Reception {
             track,
+            address,
             encoding,
             to,
             labels,
             encoder: None,
             held: vec![track_start],
             reserve: Reserve::default(),
+            dead_air: Arc::default(),
+            is_dead: false,
             frames: 0,
         }
     }
@@ -66,12 +81,16 @@ impl<'a> Reception<'a> {
     }
 
     /// Encodes a stream to its end, and returns the error that ended it early. `name` and `artist` are shown while it names no song.
+    /// Silence is a failure only while the stream `is_live`.
     pub(super) fn receive(
         &mut self,
         mut source: Source,
         name: String,
         artist: &str,
+        is_live: impl Fn() -> bool,
     ) -> Result<Option<SourceError>, SendError<Encoded>> {
+        let dead_air = Arc::clone(&self.dead_air);
+        source.set_tap(move |samples| lock(&dead_air).handle_samples(samples));
         if self.encoding.levels {
             source.even_out(|| None);
         }
@@ -98,6 +117,7 @@ impl<'a> Reception<'a> {
                 }))?;
             }
             match encoder.next_full_packet() {
+                Ok(Some(_)) if is_live() && lock(&self.dead_air).is_dead() => self.drop_frame()?,
                 Ok(Some(packet)) => self.send(packet)?,
                 end => break end.err(),
             }
@@ -119,7 +139,23 @@ impl<'a> Reception<'a> {
         Ok(())
     }
 
+    /// Reports dead air once. The later messages fail once the receiver is gone, so that the thread ends.
+    fn drop_frame(&mut self) -> Result<(), SendError<Encoded>> {
+        if std::mem::replace(&mut self.is_dead, true) {
+            return self.to.send(Encoded::Waiting);
+        }
+        let text = format!(
+            "{}: the radio has sent no sound for {DEAD_AFTER_S} s; waiting for it to return",
+            self.address
+        );
+        self.to.send(Encoded::Problem {
+            text,
+            skipped: false,
+        })
+    }
+
     fn send(&mut self, packet: &[u8]) -> Result<(), SendError<Encoded>> {
+        self.is_dead = false;
         self.frames += 1;
         self.held.push(Encoded::Packet(packet.into()));
         if self.reserve.handle_frame(Clock::new().now()) {
@@ -179,6 +215,10 @@ impl Titles {
         };
         (self.shown.as_ref() != Some(&shown)).then(|| self.shown.insert(shown).clone())
     }
+}
+
+fn lock(dead_air: &Mutex<DeadAir>) -> MutexGuard<'_, DeadAir> {
+    dead_air.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
