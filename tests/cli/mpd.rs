@@ -131,3 +131,29 @@ fn a_playlist_is_saved_and_played_with_nothing_on_air() {
     assert_eq!(values(studio, play, "file"), ["b.wav", "a.wav"]);
     room.wait_event_that("track", |track| track["title"] == "b");
 }
+
+#[test]
+#[ignore = "slow"]
+fn modes_that_are_set_with_nothing_on_air_apply_to_the_music_that_is_added() {
+    let studio = &studio_with_library();
+    let room = studio.start(&format!(
+        "listen --output null --library music --mpd {} --events -",
+        api(studio)
+    ));
+    room.wait_stderr("MPD");
+    wait_for_library(studio);
+    let modes = || ["repeat", "single", "random"].map(|key| values(studio, "status", key).concat());
+    values(studio, "single 1\nrepeat 1\nrandom 1", "");
+    assert_eq!(modes(), ["1"; 3]);
+    // Thirty songs leave no real chance of a shuffle that changes nothing.
+    let adds = "add a.wav\naddid b.wav\nadd c.wav\n".repeat(10);
+    let list = format!("command_list_begin\n{adds}playlistinfo\ncommand_list_end");
+    let files = values(studio, &list, "file");
+    assert_eq!(files.len(), 30);
+    assert_ne!(files, ["a.wav", "b.wav", "c.wav"].repeat(10));
+    let queue: Value = serde_json::from_slice(&studio.run("queue --json").exits(0).stdout).unwrap();
+    assert_eq!(queue["repeat"], "one");
+    assert_eq!(modes(), ["1"; 3]);
+    values(studio, "repeat 0\nrandom 0", "");
+    assert_eq!(modes(), ["0"; 3]);
+}

@@ -92,6 +92,9 @@ impl Interpreter {
             Command::Lookup(lookup) => self.look_up(database, &lookup).await?,
             Command::Stored(command) => self.stored(database, &command).await?,
             Command::Update => self.update().await?,
+            Command::Order(
+                ref order @ (Order::Repeat(_) | Order::Single(_) | Order::Random(_)),
+            ) => self.set_mode(&command, order).await?,
             Command::Order(_) | Command::Turn(_) | Command::Switch(..) => {
                 let actions = orders::actions(&station.view(), &command, station.clock.now())?;
                 self.link.act(actions).await?;
@@ -201,6 +204,30 @@ impl Interpreter {
         }
     }
 
+    /// Applies a mode to the station, and keeps it for the music that is added later.
+    async fn set_mode<'a>(
+        &mut self,
+        command: &Command,
+        order: &Order,
+    ) -> Result<Response<'a>, Ack> {
+        let station = Rc::clone(&self.link.station);
+        if self.link.role().await? != Role::Staff {
+            // Some clients turn modes off when they connect.
+            let modes = station.view().modes();
+            if modes.after(order) == modes {
+                return Ok(whole(""));
+            }
+            return Err(Ack::new(
+                AckCode::Permission,
+                "only staff can change the modes; enter the password that lanradio key mpd prints",
+            ));
+        }
+        let actions = orders::actions(&station.view(), command, station.clock.now())?;
+        self.link.act(actions).await?;
+        station.edit(|view, _| view.keep_mode(order));
+        Ok(whole(""))
+    }
+
     async fn update<'a>(&self) -> Result<Response<'a>, Ack> {
         if self.link.role().await? != Role::Staff {
             return Err(Ack::new(
@@ -306,7 +333,11 @@ impl Interpreter {
             Addition::Songs(songs) if songs.is_empty() => None,
             Addition::Songs(songs) => {
                 let batch = Batch::gather(database, add, songs, following);
-                let entries = self.link.enqueue(Choice::Songs(batch.songs), when).await?;
+                let needs_ids = batch.commands.iter().any(Option::is_some);
+                let entries = self
+                    .link
+                    .enqueue(Choice::Songs(batch.songs), when, needs_ids)
+                    .await?;
                 // A song that has just become unavailable is left out, but its command still needs an id.
                 let entry = |index: Option<usize>| entries.get(index?).or(entries.last()).copied();
                 return Ok(batch.commands.into_iter().map(entry).collect());
@@ -318,7 +349,7 @@ impl Interpreter {
                 }
                 let mut entry = None;
                 for stream in streams {
-                    entry = self.link.enqueue(stream.clone(), when).await?.pop();
+                    entry = self.link.enqueue(stream.clone(), when, true).await?.pop();
                     if let (Choice::Address(address), Some(entry)) = (stream, entry) {
                         station.edit(|view, _| view.remember_address(entry, &address));
                     }

@@ -8,7 +8,8 @@ use std::time::Duration;
 use futures_util::{FutureExt, StreamExt, stream};
 use tokio::time::timeout;
 
-use super::orders::Action;
+use super::modes::Modes;
+use super::orders::{self, Action};
 use super::protocol::{Ack, AckCode};
 use super::station::Station;
 use crate::api::access::Role;
@@ -26,7 +27,7 @@ use lanradio_core::site::{Edit, Saved};
 use lanradio_core::station::queue::EntryId;
 use lanradio_sys::random;
 use lanradio_wire::TrackId;
-use lanradio_wire::command::{Change, Repeat};
+use lanradio_wire::command::Change;
 use lanradio_wire::keys::Password;
 
 /// The timeout for the node's first update. The node only has to wake up to publish it.
@@ -154,16 +155,23 @@ impl Link {
     }
 
     /// Adds music to the queue, and returns the new entries once the view lists them, because the next command may name their positions.
+    ///
+    /// The modes apply to music that is added at the end. With `keeps_order`, the entries are in the order of `choice` even in random mode.
     pub(super) async fn enqueue(
         &mut self,
         choice: Choice,
         when: When,
+        keeps_order: bool,
     ) -> Result<Vec<TrackId>, Ack> {
         // Clients expect `add` to append. In a loop, only a song that repeats goes to the end of the list.
-        let repeat = when == When::End && self.station.view().queue().repeat != Repeat::Off;
+        let modes = match when {
+            When::End => self.station.view().modes(),
+            _ => Modes::default(),
+        };
         let enqueue = Enqueue {
             when,
-            repeat,
+            repeat: modes.repeat,
+            shuffle: modes.random && !keeps_order,
             ..Enqueue::new(number()?, choice)
         };
         let added = self
@@ -185,6 +193,8 @@ impl Link {
             // The songs have been added even if the view does not list them in time.
             let _ = timeout(COMMAND_TIMEOUT, listed).await;
         }
+        let actions = orders::after_adding(&self.station.view(), modes);
+        self.act(actions).await?;
         Ok(ids)
     }
 
@@ -242,7 +252,7 @@ impl Link {
     }
 }
 
-/// Clients send these before they add music, and MPD accepts them while it is stopped.
+/// Clients send these before they add music, and MPD accepts them while it is stopped. The view keeps the modes.
 fn is_accepted_while_stopped(change: Change) -> bool {
     matches!(
         change,
@@ -251,7 +261,7 @@ fn is_accepted_while_stopped(change: Change) -> bool {
             | Change::Resume
             | Change::Toggle
             | Change::Shuffle
-            | Change::Repeat(Repeat::Off)
+            | Change::Repeat(_)
     )
 }
 

@@ -12,6 +12,7 @@ mod interpreter;
 mod lines;
 mod link;
 mod lookups;
+mod modes;
 mod orders;
 mod pictures;
 mod playlists;

@@ -145,9 +145,10 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     let queue = view.queue();
     let current = view.current();
     put_volume(lines, view);
-    lines.put("repeat", u8::from(queue.repeat != Repeat::Off));
-    lines.put("random", 0);
-    lines.put("single", u8::from(queue.repeat == Repeat::One));
+    let modes = view.modes();
+    lines.put("repeat", u8::from(modes.repeat));
+    lines.put("random", u8::from(modes.random));
+    lines.put("single", u8::from(modes.single));
     lines.put("consume", 0);
     lines.put("partition", "default");
     lines.put("playlist", view.version);

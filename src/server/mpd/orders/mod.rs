@@ -4,6 +4,7 @@
 
 use std::ops::Range;
 
+use super::modes::Modes;
 use super::protocol::{Ack, AckCode, Command, Order, Place, Songs};
 use super::view::View;
 use crate::api::error::RequestError;
@@ -47,10 +48,13 @@ pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Ve
                 change => *change == Change::Repeat(Repeat::All),
             });
             let discarded = view.hidden().filter(|_| discards).map(Action::Discard);
+            // While the hidden songs were in the loop, the new ones could not be shuffled.
+            let is_unshuffled = discards && view.hidden().len() > 0 && view.modes().random;
             changes
                 .into_iter()
                 .map(Action::Queue)
                 .chain(discarded)
+                .chain(is_unshuffled.then_some(Action::Queue(Change::Shuffle)))
                 .collect()
         }
         Command::Turn(_) if view.outputs().next().is_none() => {
@@ -74,10 +78,27 @@ pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Ve
     })
 }
 
+/// The actions that apply `modes` to the queue, once songs have been added at its end.
+pub(super) fn after_adding(view: &View, modes: Modes) -> Vec<Action> {
+    let queue = view.queue();
+    let repeat = Some(modes.of_station()).filter(|_| modes.repeat);
+    let repeat = repeat.filter(|repeat| *repeat != queue.repeat);
+    // A shuffle would cost wishes their turn, and bring back the hidden songs of a loop.
+    let mut waiting = queue
+        .songs
+        .iter()
+        .filter(|song| song.state == SongState::Waiting);
+    let is_fixed = waiting.any(|song| song.wish) || modes.repeat && view.hidden().len() > 0;
+    let shuffle = (modes.random && !is_fixed).then_some(Change::Shuffle);
+    let changes = repeat.map(Change::Repeat).into_iter().chain(shuffle);
+    changes.map(Action::Queue).collect()
+}
+
 /// The queue changes that carry out an order.
 fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack> {
     let id = |at: usize| view.song(at).id;
     let repeat = view.queue().repeat;
+    let is_cleared = view.entries.is_empty() && view.hidden().len() > 0;
     Ok(match order {
         Order::Plain(change) => vec![*change],
         Order::Start if view.current().is_some() || view.hidden().len() == 0 => {
@@ -116,18 +137,18 @@ fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack>
             // Move the second song first, because the first song's position is its destination.
             vec![put(second, first), put(first, second + 1)]
         }
-        Order::Repeat(true) if repeat != Repeat::Off => Vec::new(),
-        Order::Repeat(true) => vec![Change::Repeat(Repeat::All)],
+        Order::Single(true) if repeat == Repeat::Off && !view.entries.is_empty() => {
+            let text = "stopping after one song is not supported; turn on repeat first to repeat this song";
+            return Err(Ack::new(AckCode::Argument, text));
+        }
         Order::Repeat(false) => vec![Change::Repeat(Repeat::Off)],
-        Order::Single(is_single) => match (repeat, is_single) {
-            (Repeat::Off, true) => {
-                let text = "stopping after one song is not supported; turn on repeat first to repeat this song";
-                return Err(Ack::new(AckCode::Argument, text));
-            }
-            (Repeat::All, true) => vec![Change::Repeat(Repeat::One)],
-            (Repeat::One, false) => vec![Change::Repeat(Repeat::All)],
-            _ => Vec::new(),
-        },
+        // The mode is meant for the songs that are added next.
+        Order::Repeat(true) | Order::Single(_) if is_cleared && repeat == Repeat::Off => Vec::new(),
+        Order::Repeat(true) | Order::Single(_) => {
+            let wanted = view.modes().after(order).of_station();
+            Vec::from_iter((wanted != repeat).then_some(Change::Repeat(wanted)))
+        }
+        Order::Random(is_on) => Vec::from_iter((*is_on && !is_cleared).then_some(Change::Shuffle)),
     })
 }
 

@@ -182,3 +182,46 @@ fn repeat_and_single_map_to_three_repeat_modes() {
         assert_eq!(read(&view, line), Ok(expected), "{repeat:?} {line}");
     }
 }
+
+#[test]
+fn modes_after_a_clear_wait_for_the_songs_that_are_added() {
+    let mut view = view("aB");
+    view.hide_all();
+    view.show(news(queue("aB"), vec![]));
+    for order in [
+        Order::Single(true),
+        Order::Repeat(true),
+        Order::Random(true),
+    ] {
+        assert_eq!(changes(&view, &order, view.queue().at), Ok(vec![]));
+        view.keep_mode(&order);
+    }
+    let modes = view.modes();
+    assert!(modes.single && modes.repeat && modes.random);
+    view.show(news(queue("aBcd"), vec![]));
+    let repeat = Action::Queue(Change::Repeat(Repeat::One));
+    assert_eq!(after_adding(&view, modes), [repeat]);
+    let looped = Queue {
+        repeat: Repeat::One,
+        ..queue("aBcd")
+    };
+    view.show(news(looped, vec![]));
+    let play = actions(&view, &Command::Order(Order::Start), view.queue().at);
+    assert_eq!(play.unwrap().last(), Some(&Action::Queue(Change::Shuffle)));
+}
+
+#[test]
+fn repeat_outlasts_a_station_unless_somebody_turns_it_off() {
+    for (next, is_kept) in [("", true), ("Ab", false)] {
+        let mut view = empty();
+        view.keep_mode(&Order::Repeat(true));
+        let looped = Queue {
+            repeat: Repeat::All,
+            ..queue("Ab")
+        };
+        for queue in [looped, queue(next), queue("")] {
+            view.show(news(queue, vec![]));
+        }
+        assert_eq!(view.modes().repeat, is_kept);
+    }
+}

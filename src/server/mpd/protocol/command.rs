@@ -96,6 +96,8 @@ pub enum Order {
     Repeat(bool),
     /// Repeat only the current song (`true`), or the whole queue.
     Single(bool),
+    /// Turn on or off the shuffling of the queue and of what is added to it.
+    Random(bool),
 }
 
 /// The subcommands of `tagtypes`.

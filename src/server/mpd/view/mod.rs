@@ -11,7 +11,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::database::in_catalog;
-use super::protocol::{Changes, Subsystem};
+use super::modes::Modes;
+use super::protocol::{Changes, Order, Subsystem};
 use crate::features::station::news::{News, Queue, Room};
 use crate::features::station::songs::{Song, SongState};
 use lanradio_catalog::{Catalog, SongId};
@@ -40,6 +41,8 @@ pub(super) struct View {
     addresses: BTreeMap<TrackId, Rc<str>>,
     /// The audible rooms in order of arrival, so that a new room does not renumber the others.
     outputs: Vec<NodeId>,
+    /// The modes that clients have set.
+    chosen: Modes,
     changes: Changes,
 }
 
@@ -75,6 +78,7 @@ impl View {
             cleared_at: None,
             addresses: BTreeMap::new(),
             outputs: Vec::new(),
+            chosen: Modes::default(),
             changes: Changes::default(),
         }
     }
@@ -108,6 +112,25 @@ impl View {
 
     pub(super) fn hidden(&self) -> impl ExactSizeIterator<Item = TrackId> {
         self.hidden.keys().copied()
+    }
+
+    /// The modes that clients see. While the queue has songs, the station says whether they repeat.
+    pub(super) fn modes(&self) -> Modes {
+        let station = self.queue().repeat;
+        let is_empty = self.entries.is_empty();
+        Modes {
+            repeat: station != Repeat::Off || is_empty && self.chosen.repeat,
+            single: station == Repeat::One
+                || (is_empty || station == Repeat::Off) && self.chosen.single,
+            random: self.chosen.random,
+        }
+    }
+
+    /// Keeps the mode that `order` sets, if it sets one.
+    pub(super) fn keep_mode(&mut self, order: &Order) {
+        let before = self.modes();
+        self.chosen = self.chosen.after(order);
+        self.changes[Subsystem::Options as usize] += u32::from(before != self.modes());
     }
 
     /// A song's id for clients. Assigns one if the queue does not list the song yet.
@@ -170,6 +193,8 @@ impl View {
         self.revision = revision;
         self.is_stale = false;
         let volume = self.volume();
+        let modes = self.modes();
+        self.forget_ended_modes(&news.queue);
         let outputs = self.output_states();
         let playing = self.current().map(|at| self.song(at).clone());
         let has_other_songs = !is_same_queue && self.rebuild_entries(&news.queue, catalog);
@@ -193,11 +218,20 @@ impl View {
             (Subsystem::Player, !is_uninterrupted),
             (Subsystem::Playlist, has_other_songs),
             (Subsystem::Mixer, volume != self.volume()),
-            (Subsystem::Options, before.repeat != queue.repeat),
+            (Subsystem::Options, modes != self.modes()),
             (Subsystem::Output, outputs != self.output_states()),
         ];
         for (subsystem, has_changed) in changed {
             self.changes[subsystem as usize] += u32::from(has_changed);
+        }
+    }
+
+    /// Forgets the modes that somebody has turned off on the station. They outlast a station that ends.
+    fn forget_ended_modes(&mut self, queue: &Queue) {
+        let before = self.queue().repeat;
+        if before != queue.repeat && !queue.songs.is_empty() {
+            self.chosen.repeat &= queue.repeat != Repeat::Off;
+            self.chosen.single &= before != Repeat::One;
         }
     }
 

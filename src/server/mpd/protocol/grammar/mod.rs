@@ -113,14 +113,7 @@ const COMMANDS: &[(&str, Parser)] = &[
     ("plchanges", |words| changes(words, false)),
     ("plchangesposid", |words| changes(words, true)),
     ("previous", |_| plain(Change::Previous)),
-    ("random", |words| {
-        // There is no random mode. Turning it on shuffles the queue once.
-        if words.switch()? {
-            plain(Change::Shuffle)
-        } else {
-            NOTHING
-        }
-    }),
+    ("random", |words| order(Order::Random(words.switch()?))),
     ("readcomments", |words| words.word().and(NOTHING)),
     ("readpicture", |words| picture(words, false)),
     ("rename", |words| {

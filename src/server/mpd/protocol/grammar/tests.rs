@@ -19,7 +19,6 @@ fn playback_queue_picture_and_volume_commands_are_parsed() {
         ("pause 1", Change::Pause),
         ("pause", Change::Toggle),
         ("stop", Change::Pause),
-        ("random 1", Change::Shuffle),
         ("shuffle", Change::Shuffle),
         ("seekcur 41.5", Change::Seek(2_075)),
         ("seekcur +10", Change::SeekBy(500)),
@@ -39,6 +38,8 @@ fn playback_queue_picture_and_volume_commands_are_parsed() {
         ("moveid 7 +0", Order::Move(Songs::Id(7), Place::After(0))),
         ("swap 1 2", Order::Swap(at(1), at(2))),
         ("repeat 1", Order::Repeat(true)),
+        ("random 1", Order::Random(true)),
+        ("random 0", Order::Random(false)),
     ];
     for (line, order) in orders {
         assert_eq!(read(line), Command::Order(order), "{line}");
@@ -58,13 +59,7 @@ fn playback_queue_picture_and_volume_commands_are_parsed() {
 
 #[test]
 fn commands_that_clients_send_on_connecting_are_parsed() {
-    for line in [
-        "consume 0",
-        "crossfade 0",
-        "random 0",
-        "partition default",
-        "decoders",
-    ] {
+    for line in ["consume 0", "crossfade 0", "partition default", "decoders"] {
         assert_eq!(read(line), Command::Say(""), "{line}");
     }
     let values = read("list album group albumartist group date");
