@@ -145,7 +145,7 @@ pub enum Command {
     Shuffle(PlaybackArgs),
     /// Repeat the queue or the current song.
     Repeat(RepeatArgs),
-    /// Print an SDP file that lets VLC or ffplay play the station.
+    /// Print an SDP file that lets ffplay or mpv play the station.
     #[command(before_help = examples::SDP_EXAMPLES)]
     Sdp(SdpArgs),
     /// Send the station to an Icecast server, to be heard anywhere.
