@@ -123,7 +123,7 @@ fn calendar(file: &[u8]) -> Result<(), Refusal> {
         zone: TimeZone::fixed(offset(1)),
         find_zone: |name| Some(TimeZone::fixed(offset(if name == "UTC" { 0 } else { 12 }))),
     };
-    let contents = ics::read(file, as_text, &place)?;
+    let contents = ics::read(file, as_text, &place, ics::Answers::default())?;
     for item in &contents.items {
         assert!(item.title.len() <= MAX_LABEL_BYTES && !item.title.contains(char::is_control));
         for days in &item.days {

@@ -168,6 +168,8 @@ fn holidays(args: &CalendarArgs) -> Result<Task, String> {
         query: CalendarQuery {
             r#type: args.day_type.clone(),
             map,
+            ends: args.ends.clone(),
+            last_day: args.last_day.clone(),
             calendar: args.calendar.clone(),
             dry_run: args.dry_run,
             ..CalendarQuery::default()

@@ -16,6 +16,8 @@ pub const BUILT_IN_DAY_TYPES: [&str; 4] = ["normal", "short", "exam", "holiday"]
 const MAX_TYPE_BYTES: usize = 32;
 /// Words that mean something else in a rule or a command.
 const RESERVED: [&str; 5] = ["any", "every", "remove", "today", "tomorrow"];
+/// The letters in times such as `8am-noon` and `8h30`.
+const CLOCK_WORDS: [&str; 7] = ["am", "pm", "noon", "h", "hs", "hrs", "uhr"];
 /// Any other year is a typing error.
 const YEARS: RangeInclusive<i16> = 1970..=2199;
 const NAMES: [&str; 7] = [
@@ -106,7 +108,7 @@ impl FromStr for DayType {
     fn from_str(text: &str) -> Result<DayType, Refusal> {
         let name = text.trim().to_lowercase();
         let is_word = name.len() <= MAX_TYPE_BYTES
-            && name.starts_with(char::is_alphabetic)
+            && name.starts_with(char::is_alphanumeric)
             && name.ends_with(char::is_alphanumeric)
             && name
                 .chars()
@@ -114,6 +116,7 @@ impl FromStr for DayType {
         // `mon-fro` is a typing error, and not a new type.
         let is_taken = RESERVED.contains(&name.as_str())
             || name.parse::<Weekdays>().is_ok()
+            || is_time_or_date(&name)
             || name.split('-').next().and_then(weekday).is_some();
         if is_word && !is_taken {
             Ok(DayType(name))
@@ -309,6 +312,13 @@ pub(crate) fn tidy(text: &str) -> String {
         text = Vec::from_iter(text.split(mark).map(str::trim)).join(mark);
     }
     text
+}
+
+/// Whether a word can be read as a number, a time or a date, unlike `2-hour-delay`.
+fn is_time_or_date(word: &str) -> bool {
+    let mut letters = word.split(|c: char| !c.is_alphabetic());
+    let is_time = letters.all(|part| part.is_empty() || CLOCK_WORDS.contains(&part));
+    word.starts_with(char::is_numeric) && (is_time || Date::strptime("%d-%b-%Y", word).is_ok())
 }
 
 /// The number of a weekday, from 0 for Monday. Three letters of its name are enough, and a plural is accepted.

@@ -332,7 +332,7 @@ pub(in crate::cli) struct CalendarArgs {
         env = "LANRADIO_SCHEDULE_DRY_RUN"
     )]
     pub dry_run: bool,
-    /// The day type of the titles that are not mapped, or ignore.
+    /// The day type of the titles that are not mapped and name no day type, or ignore.
     ///
     /// Without it, no title becomes a holiday unless you say so: a terminal asks about each, and a script's import is refused.
     #[arg(
@@ -362,6 +362,19 @@ pub(in crate::cli) struct CalendarArgs {
         value_name = "TITLE"
     )]
     pub ignored: Vec<String>,
+    /// Whether the file's end dates belong to their events.
+    ///
+    /// Without it, the file decides. If it is ambiguous, a terminal asks, and a script's import is refused.
+    #[arg(id = "schedule_ends", long = "ends", env = "LANRADIO_SCHEDULE_ENDS", value_name = "MEANING", value_parser = ["included", "excluded"])]
+    pub ends: Option<String>,
+    /// The last day of the file's last event, if that has only a start.
+    #[arg(
+        id = "schedule_last_day",
+        long = "last-day",
+        env = "LANRADIO_SCHEDULE_LAST_DAY",
+        value_name = "DATE"
+    )]
+    pub last_day: Option<String>,
     /// Name the calendar, so that the import replaces the earlier one with this name and no other.
     #[arg(
         id = "schedule_calendar",

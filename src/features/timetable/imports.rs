@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::report::{Done, Rule, SpecialDay};
 use lanradio_timetable::Timetable;
 use lanradio_timetable::calendar_import::Plan;
+use lanradio_timetable::ics::Doubt;
 
 /// The query for a spreadsheet. Its rules get `days`, `announce` and `room` where they have none of their own.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -51,10 +52,15 @@ pub(crate) struct CalendarQuery {
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::CommandId>"))]
     pub(crate) id: Option<String>,
     /// The day type of the titles without a choice, or `ignore`. By default, that of the calendar's last import, unless it is `holiday`.
-    /// An import that leaves a title undecided is refused.
+    /// A title that names a day type of the site gets that type. An import that leaves a title undecided is refused.
     pub(crate) r#type: Option<String>,
     /// A choice to remember: `TITLE=TYPE`, `TITLE=ignore`, or `TITLE=` to forget one. This parameter may be repeated.
     pub(crate) map: Vec<String>,
+    /// `included` if the file's end dates are the last days of their events, or `excluded` if they are the days after. By default, the file decides.
+    pub(crate) ends: Option<String>,
+    /// The last day of the file's last event, if that has only a start.
+    #[cfg_attr(test, schemars(with = "Option<crate::api::schema::Date>"))]
+    pub(crate) last_day: Option<String>,
     /// A name for the calendar. The import then replaces the earlier one with this name, and no other.
     pub(crate) calendar: Option<String>,
     /// The file's name, which helps to recognise a calendar that has none of its own.
@@ -105,6 +111,10 @@ pub(crate) struct CalendarImport {
     pub(crate) r#type: String,
     /// The titles of its events, without the past ones.
     pub(crate) titles: Vec<CalendarTitle>,
+    /// An event whose end date may or may not be its last day. The import is refused until `ends` settles that.
+    pub(crate) unclear_end: Option<CalendarDoubt>,
+    /// An event that has only a start. The import is refused until `last_day` gives its end.
+    pub(crate) missing_end: Option<CalendarDoubt>,
     /// The school days that lose their bells.
     pub(crate) silenced: Vec<SilencedDays>,
     /// The days of the earlier import that are removed.
@@ -126,6 +136,17 @@ pub(crate) struct CalendarTitle {
     pub(crate) undecided: bool,
     /// The dates and ranges of its events. There are none if the events are all faulty, cancelled or too short.
     pub(crate) days: Vec<String>,
+}
+
+/// An event whose last day the file leaves in doubt.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct CalendarDoubt {
+    /// The event's title.
+    pub(crate) title: String,
+    /// Its end date in the file.
+    #[cfg_attr(test, schemars(with = "crate::api::schema::Date"))]
+    pub(crate) date: Date,
 }
 
 /// The dates that lose their bells to special days with the same label.
@@ -157,6 +178,7 @@ impl CalendarImport {
             r#type: one.day_type.to_string(),
             dates: one.dates,
         });
+        let doubt = |Doubt { title, date }| CalendarDoubt { title, date };
         CalendarImport {
             edit: Done {
                 removed: plan.removed.len(),
@@ -167,6 +189,8 @@ impl CalendarImport {
             known: plan.is_known,
             r#type: plan.default.to_string(),
             titles: titles.collect(),
+            unclear_end: plan.unclear_end.map(doubt),
+            missing_end: plan.missing_end.map(doubt),
             silenced: silenced.collect(),
             removed_days: plan.removed.iter().map(SpecialDay::new).collect(),
         }

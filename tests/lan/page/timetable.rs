@@ -256,6 +256,27 @@ fn calendar_is_previewed_and_its_titles_are_mapped() {
 }
 
 #[test]
+fn calendar_with_unclear_ends_is_asked_about() {
+    let studio = Studio::new();
+    let hall = room(&studio, "hall", "--clock trusted");
+    let calendar = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Break\nDTSTART:20990302\nDTEND:20990304\nEND:VEVENT\n\
+        BEGIN:VEVENT\nSUMMARY:Summer\nDTSTART:20990704\nDTEND:20990704\nEND:VEVENT\nEND:VCALENDAR\n";
+    let phone = open(&studio, &hall, "days");
+    phone.tap("Import holidays");
+    choose_file(&studio, &phone, "term.ics", calendar);
+    phone.wait("$('#unclear-end')?.textContent.includes('Break')");
+    phone.set("[name=type]", "holiday");
+    phone.set("[name=ends]", "excluded");
+    phone.wait("$('#missing-end')?.textContent.includes('Summer')");
+    phone.set("[name=last-day]", "2099-08-31");
+    phone.wait("!$('dialog .alert, #unclear-end, #missing-end')");
+    phone.save();
+    phone.shows("#special-days b", &["Break", "Summer"]);
+    let days = &schedule(&studio)["special_days"];
+    assert_eq!(days[1]["days"], "2099-07-04..2099-08-31");
+}
+
+#[test]
 fn phone_sets_the_time_silences_the_day_and_ends_the_alarm_at_another_node() {
     let studio = Studio::new();
     let [hall, _gym] = ["hall", "gym"].map(|name| room(&studio, name, "--clock untrusted"));

@@ -14,8 +14,9 @@ import { deviceZone } from './dates.js';
  * @typedef {{ file: File, days: string, announce?: string, replace: string, ignoresUnknown: boolean }} Sheet
  */
 /**
- * `type` is for titles without a choice, and `name` for the calendar. The node decides where they are empty.
- * @typedef {{ file: File, type: string, name: string, choices: Map<string, string> }} Calendar
+ * `type` is for titles without a choice, and `name` for the calendar. `ends` and `lastDay` settle the ends of events.
+ * The node decides where they are empty.
+ * @typedef {{ file: File, type: string, name: string, ends: string, lastDay: string, choices: Map<string, string> }} Calendar
  */
 
 /** The choice for a title whose events are left out. */
@@ -39,9 +40,10 @@ function sendSheet(route, { file, replace, days, announce, ignoresUnknown }, rev
  * @param {number} [revision]
  * @returns {Promise<CalendarImport>}
  */
-function sendCalendar(route, { file, type, name, choices }, revision) {
+function sendCalendar(route, { file, type, name, ends, lastDay, choices }, revision) {
   const map = [...choices].filter(([, choice]) => choice).map(([title, choice]) => `${title}=${choice}`);
-  const query = { type, calendar: name.trim(), file: file.name, zone: deviceZone(), map, revision, ask_first: true };
+  const answers = { type, map, ends, last_day: lastDay };
+  const query = { ...answers, calendar: name.trim(), file: file.name, zone: deviceZone(), revision, ask_first: true };
   return sendAsking(postFile(route, file, query), upload);
 }
 

@@ -25,7 +25,12 @@ const REPLACING = [
   ['replace_types', 'Replace those for the kinds of day in the file'],
   ['replace', 'Replace them all'],
 ];
-const UNCHOSEN = { choices: /** @type {Map<string, string>} */ (new Map()), typed: /** @type {string[]} */ ([]) };
+const ENDS = [
+  ['', 'Choose…'],
+  ['included', 'The last day of its event'],
+  ['excluded', 'The day after its event'],
+];
+const UNCHOSEN = { choices: /** @type {Map<string, string>} */ (new Map()), typed: /** @type {string[]} */ ([]), ends: '', lastDay: '' };
 
 /**
  * Loads a preview, and again whenever the form or the site changes.
@@ -175,16 +180,34 @@ const changedDays = (schedule, preview) => [
   ),
 ];
 
+/**
+ * The questions about the ends of events. A preview no longer has a question that is answered, but its field stays.
+ * @param {CalendarImport} preview
+ * @param {{ ends: string, lastDay: string }} answers
+ * @param {(answers: { ends?: string, lastDay: string }) => unknown} set
+ */
+const endFields = ({ unclear_end: unclear, missing_end: missing }, { ends, lastDay }, set) => [
+  unclear &&
+    html`<p id="unclear-end" class="note">
+      The calendar does not say whether ${daysInWords(unclear.date)} is still part of “${titled(unclear.title)}”.
+    </p>`,
+  (unclear || ends) && select('In this calendar, an end date is', ends, ends => set({ ends, lastDay: '' }), 'ends', ENDS),
+  missing && html`<p id="missing-end" class="note">“${titled(missing.title)}” begins on ${daysInWords(missing.date)} and has no end.</p>`,
+  (missing || lastDay) &&
+    input('Last day of the last event', lastDay, lastDay => set({ lastDay }), { name: 'last-day', type: 'date', required: true }),
+];
+
 /** @param {{ schedule: Schedule }} props */
 function CalendarForm({ schedule }) {
-  const [{ file, type, name, choices, typed }, set] = useFields({
+  const [{ file, type, name, ends, lastDay, choices, typed }, set] = useFields({
     file: /** @type {File | null} */ (null),
     type: '',
     name: '',
     ...UNCHOSEN,
   });
-  const { preview, status, isRefused, reload } = usePreview(file, [type, name, choices], file =>
-    previewCalendar({ file, type, name, choices }),
+  const calendarOf = (/** @type {File} */ file) => ({ file, type, name, ends, lastDay, choices });
+  const { preview, status, isRefused, reload } = usePreview(file, [type, name, ends, lastDay, choices], file =>
+    previewCalendar(calendarOf(file)),
   );
   const types = new Set([...dayTypesOf(schedule), ...(preview?.titles.map(title => title.type) ?? [])]);
   const options = [...[...types].filter(type => type !== IGNORE).map(type => [type, typeName(type)]), [IGNORE, 'Ignore']];
@@ -223,7 +246,7 @@ function CalendarForm({ schedule }) {
     </li>`;
   };
   return html`<${Form} class="long" verb="Import"
-    submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importCalendar({ file, type, name, choices }, revision))}>
+    submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importCalendar(calendarOf(file), revision))}>
     ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...UNCHOSEN }))}
     ${select(
       'Unless you choose otherwise, its events become',
@@ -237,6 +260,7 @@ function CalendarForm({ schedule }) {
       preview &&
       html`<small>Choose Ignore for events on ordinary days. The site remembers your choices.</small>
         <${LongList} id="titles" items=${preview.titles} row=${row} />
+        ${endFields(preview, { ends, lastDay }, set)}
         ${changedDays(schedule, preview)}
         ${notesOf(preview)}
         ${input('Name of the calendar (optional)', name, name => set({ name }), { name: 'calendar', placeholder: preview.calendar })}

@@ -12,10 +12,11 @@ use jiff::civil::Date;
 use crate::calendar::SpecialDay;
 use crate::days::{DayType, Days, listed};
 use crate::edits::DayChanges;
-use crate::ics::{Contents, State};
+use crate::ics::{Contents, Doubt, State};
 use crate::origins::{Assignment, Choice, Mapping, Origin, Source, title_key};
 use crate::precedence::combine;
 use crate::refusal::{Refusal, quoted};
+use crate::spreadsheet;
 use crate::table::Timetable;
 use recognition::{Identity, uid_hash};
 pub use school_days::Silenced;
@@ -30,7 +31,7 @@ pub struct Options {
     pub name: Option<String>,
     /// The file's name, which serves for a calendar that has no other.
     pub file_name: Option<String>,
-    /// What the titles without a choice stand for. By default, what they did at the calendar's last import, unless that is a holiday.
+    /// What the titles without a choice stand for, unless they name a day type. By default, what they did at the calendar's last import, unless that is a holiday.
     pub default: Option<Choice>,
     /// New choices for titles.
     pub mappings: Vec<Mapping>,
@@ -47,6 +48,10 @@ pub struct Plan {
     pub default: Choice,
     /// The titles of the events that are not over, by their first date.
     pub titles: Vec<Title>,
+    /// An event whose end date may or may not be its last day. The plan then fails [`Plan::check`].
+    pub unclear_end: Option<Doubt>,
+    /// An event that may have only a start. The plan then fails [`Plan::check`].
+    pub missing_end: Option<Doubt>,
     /// The days that have bells now, and will have none.
     pub silenced: Vec<Silenced>,
     /// The special days of the earlier import that the site will no longer have.
@@ -80,7 +85,7 @@ impl Plan {
         // A holiday that was the default last time says nothing about a new event, which may be a term.
         let is_guess = options.default.is_none()
             && matches!(&identity.default, Choice::Type(day_type) if day_type.is_holiday());
-        let titles = titles(table, file, &options.mappings, &identity.default);
+        let titles = titles(table, file, &options.mappings, &identity.default, is_guess);
         let earlier = Earlier::new(file, &titles, &identity, today);
         let (replaced, staying): (Vec<_>, Vec<_>) = table
             .assignments
@@ -101,16 +106,18 @@ impl Plan {
             // A preview still lists the titles, so that the user can ignore some.
             warnings.push(format!("this calendar does not fit: {refusal}"));
         }
+        let unclear_end = first_that_matters(&file.doubts.unclear_ends, &titles);
+        let missing_end = first_that_matters(&file.doubts.missing_ends, &titles);
         let mut titles = Vec::from_iter(titles.into_values());
-        if is_guess {
-            mark_undecided(&mut titles, table);
-        }
+        settle_stored_holidays(&mut titles, table);
         titles.sort_by_key(|title| (title.days.is_empty(), title.days.first().copied()));
         Plan {
             is_known: !identity.earlier.is_empty(),
             name: identity.name,
             default: identity.default,
             titles,
+            unclear_end,
+            missing_end,
             silenced: school_days::silenced(table, &after, today),
             removed,
             warnings,
@@ -121,8 +128,26 @@ impl Plan {
     /// Checks that the import may be carried out. Only the user makes a day silent.
     ///
     /// # Errors
-    /// If a title is undecided.
+    /// If a title is undecided, or the last day of an event is in doubt.
     pub fn check(&self) -> Result<(), Refusal> {
+        self.check_titles()?;
+        if let Some(Doubt { title, date }) = &self.unclear_end {
+            return Err(Refusal::Invalid(format!(
+                "choose whether this calendar's end dates belong to their events, as {date} to {}; give --ends included if they do and \
+                 --ends excluded if they are the day after (in the API: ends=included or ends=excluded)",
+                quoted(title)
+            )));
+        }
+        if let Some(Doubt { title, date }) = &self.missing_end {
+            return Err(Refusal::Invalid(format!(
+                "{} begins on {date} and has no end, so enter its last day; give --last-day DATE (in the API: last_day=DATE)",
+                quoted(title)
+            )));
+        }
+        Ok(())
+    }
+
+    fn check_titles(&self) -> Result<(), Refusal> {
         let undecided = Vec::from_iter(self.titles.iter().filter(|title| title.is_undecided));
         if undecided.is_empty() {
             return Ok(());
@@ -228,7 +253,14 @@ impl<'a> Earlier<'a> {
     }
 }
 
-fn titles(table: &Timetable, file: &Contents, mappings: &[Mapping], default: &Choice) -> Titles {
+fn titles(
+    table: &Timetable,
+    file: &Contents,
+    mappings: &[Mapping],
+    default: &Choice,
+    is_guess: bool,
+) -> Titles {
+    let day_types = meaningful_types(table);
     let remembered = table.title_choices.iter();
     let remembered = remembered.map(|one| (title_key(&one.title), Some(&one.choice)));
     let mut choices = BTreeMap::from_iter(remembered);
@@ -239,11 +271,12 @@ fn titles(table: &Timetable, file: &Contents, mappings: &[Mapping], default: &Ch
     for item in file.items.iter().filter(|item| item.state != State::Past) {
         let key = title_key(&item.title);
         let chosen = choices.get(&key).copied().flatten();
+        let named = day_types.get(&spreadsheet::day_type(&item.title));
         let title = titles.entry(key).or_insert_with(|| Title {
             title: item.title.clone(),
-            choice: chosen.unwrap_or(default).clone(),
+            choice: chosen.or(named).unwrap_or(default).clone(),
             is_chosen: chosen.is_some(),
-            is_undecided: false,
+            is_undecided: is_guess && chosen.or(named).is_none(),
             days: BTreeSet::new(),
         });
         title.days.extend(&item.days);
@@ -251,12 +284,30 @@ fn titles(table: &Timetable, file: &Contents, mappings: &[Mapping], default: &Ch
     titles
 }
 
-/// Marks the titles without a choice, except those whose days are all holidays with that title already.
-fn mark_undecided(titles: &mut [Title], table: &Timetable) {
+/// The day types that a title can name. A built-in type that the site does not use has no bells, and would silence a day unasked.
+fn meaningful_types(table: &Timetable) -> BTreeMap<String, Choice> {
+    let assigned = table.calendar.special.iter().map(|day| &day.day_type);
+    let used = assigned.chain(table.rules.iter().filter_map(|rule| rule.when.day_type()));
+    let all = used.cloned().chain([DayType::normal(), DayType::holiday()]);
+    all.map(|one| (one.to_string(), Choice::Type(one)))
+        .collect()
+}
+
+/// The first of these events that is not ignored.
+fn first_that_matters(doubts: &[Doubt], titles: &Titles) -> Option<Doubt> {
+    let matters = |doubt: &&Doubt| {
+        let title = titles.get(&title_key(&doubt.title));
+        title.is_none_or(|title| title.choice != Choice::Ignore)
+    };
+    doubts.iter().find(matters).cloned()
+}
+
+/// Settles the undecided titles whose days are all holidays with that title already.
+fn settle_stored_holidays(titles: &mut [Title], table: &Timetable) {
     let stored = table.assignments.iter().map(|one| &one.day);
     let holidays = stored.filter(|day| day.day_type.is_holiday());
     let holidays = BTreeSet::from_iter(holidays.map(|day| (title_key(&day.label), day.days)));
-    for title in titles.iter_mut().filter(|title| !title.is_chosen) {
+    for title in titles.iter_mut().filter(|title| title.is_undecided) {
         let key = title_key(&title.title);
         let is_new = |days: &Days| !holidays.contains(&(key.clone(), *days));
         title.is_undecided = title.days.iter().any(is_new);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use jiff::civil::{Date, DateTime};
+use jiff::civil::{Date, DateTime, Time};
 use jiff::{SignedDuration, Span};
 
 use super::extent::{Extent, Moment};
@@ -10,7 +10,7 @@ use super::lines::Line;
 use crate::refusal::{Refusal, quoted};
 
 /// The maximum length of an event. No holiday lasts longer.
-const MAX_DAYS: i32 = 366;
+pub(super) const MAX_DAYS: i32 = 366;
 
 /// A `VEVENT`.
 #[derive(Debug)]
@@ -28,6 +28,8 @@ pub(super) struct Event {
 pub(super) struct Timing {
     /// `None` if it is cancelled.
     pub(super) extent: Option<Extent>,
+    /// Its `DTEND`, if that is a date. Programs differ in what they mean by it.
+    pub(super) end_date: Option<Date>,
     /// Its `RRULE`.
     pub(super) rule: Option<String>,
     /// Additional start dates, from `RDATE`.
@@ -137,6 +139,7 @@ impl<'a> Properties<'a> {
         let rule = self.first("RRULE");
         Ok(Timing {
             extent: (!is_cancelled).then(|| self.extent()).transpose()?,
+            end_date: self.end_date(),
             rule: rule.map(|line| line.value.to_ascii_uppercase()),
             added: self.dates("RDATE")?,
             excluded: self.dates("EXDATE")?.into_iter().collect(),
@@ -156,7 +159,7 @@ impl<'a> Properties<'a> {
             (None, Some(line)) => (line, after(&start, line)?),
             (None, None) => (start_line, start.clone()),
         };
-        let is_date = is_flagged || !start_line.value.contains(['T', 't']);
+        let is_date = self.is_date(start_line);
         if is_date && end.time < start.time {
             let reason = "ends the event before its start; correct the date";
             return Err(refuse(line, reason));
@@ -168,6 +171,16 @@ impl<'a> Properties<'a> {
             return Err(refuse(line, reason));
         }
         Ok(extent)
+    }
+
+    fn end_date(&self) -> Option<Date> {
+        let line = self.first("DTEND")?;
+        let end = moment(line, &line.value, self.is_flagged()).ok()?.time;
+        (self.is_date(self.first("DTSTART")?) && end.time() == Time::MIN).then(|| end.date())
+    }
+
+    fn is_date(&self, line: &Line) -> bool {
+        self.is_flagged() || !line.value.contains(['T', 't'])
     }
 
     fn dates(&self, name: &'static str) -> Result<Vec<Date>, Refusal> {

@@ -3,6 +3,7 @@
 //! The iCalendar crates bring a second date library and its zone database, and stop at the first line that breaks the standard. This reader
 //! leaves out a faulty event with a warning, because nobody at a school can repair the district's calendar.
 
+mod ends;
 mod events;
 mod extent;
 mod lines;
@@ -20,6 +21,7 @@ use crate::days::Days;
 use crate::origins::to_label;
 use crate::refusal::{Refusal, quoted};
 use crate::table::MAX_SPECIAL_DAYS;
+pub use ends::{Answers, Doubt, Doubts, Ends};
 use events::{Event, Timing};
 use extent::Extent;
 use recurrence::{Budget, Recurrence};
@@ -55,6 +57,8 @@ pub struct Contents {
     pub name: Option<String>,
     /// All events, including those that give no days.
     pub items: Vec<Item>,
+    /// The events whose last days are not settled.
+    pub doubts: Doubts,
     /// Sentences about what was left out.
     pub warnings: Vec<String>,
 }
@@ -88,8 +92,13 @@ pub enum State {
 /// Reads a file. `decode` detects its encoding, and returns its text with `\n` at the ends of lines.
 ///
 /// # Errors
-/// If the file is not a calendar, is incomplete or too large, or has only faulty events.
-pub fn read(file: &[u8], decode: fn(&[u8]) -> String, place: &Place) -> Result<Contents, Refusal> {
+/// If the file is not a calendar, is incomplete or too large, or has only faulty events; or if `answers` does not fit it.
+pub fn read(
+    file: &[u8],
+    decode: fn(&[u8]) -> String,
+    place: &Place,
+    answers: Answers,
+) -> Result<Contents, Refusal> {
     if file.len() > MAX_BYTES {
         return Err(Refusal::Full(format!(
             "the file is larger than {} MiB; export only the calendar with the holidays",
@@ -97,7 +106,8 @@ pub fn read(file: &[u8], decode: fn(&[u8]) -> String, place: &Place) -> Result<C
         )));
     }
     let (text, has_zeros) = lines::text(file, decode);
-    let (name, events) = events::read(&lines::read(&text)?)?;
+    let (name, mut events) = events::read(&lines::read(&text)?)?;
+    let doubts = ends::settle(&mut events, answers, place.today.unwrap_or(Date::MIN))?;
     let mut reader = Reader::new(place, &events);
     let items = events.iter().map(|event| reader.item(event));
     let items: Vec<Item> = items.collect::<Result<_, _>>()?;
@@ -110,6 +120,7 @@ pub fn read(file: &[u8], decode: fn(&[u8]) -> String, place: &Place) -> Result<C
     Ok(Contents {
         name,
         items,
+        doubts,
         warnings: zeros.into_iter().chain(reader.warnings()).collect(),
     })
 }

@@ -27,7 +27,12 @@ fn berlin(today: Option<Date>) -> Place {
 }
 
 fn read_bytes(file: &[u8]) -> Result<Contents, Refusal> {
-    read(file, decode, &berlin(Some(date(2027, 1, 1))))
+    read(
+        file,
+        decode,
+        &berlin(Some(date(2027, 1, 1))),
+        Answers::default(),
+    )
 }
 
 /// A calendar with these events, in which bars separate the lines. The first event begins on line 2.
@@ -71,6 +76,62 @@ fn all_day_events_end_before_their_end_date() {
         "DTSTART:20270301|DTEND:20270301",
     ] {
         assert_eq!(days(&holidays(&[event])), "2027-03-01", "{event}");
+    }
+}
+
+/// Reads events that are given as `START-END`, in days of March 2027. The first is a Monday. Returns the days, and what is in doubt.
+fn march(events: &str, answers: Answers) -> Result<String, Refusal> {
+    let events = Vec::from_iter(events.split(' ').map(|event| {
+        let (start, end) = event.split_once('-').unwrap();
+        format!("DTSTART;VALUE=DATE:202703{start}|DTEND;VALUE=DATE:202703{end}")
+    }));
+    let file = calendar(&Vec::from_iter(events.iter().map(String::as_str)));
+    let contents = read(file.as_bytes(), decode, &berlin(None), answers)?;
+    let mut text = days(&contents).replace("2027-03-", "");
+    if !contents.doubts.unclear_ends.is_empty() {
+        text += " unclear";
+    }
+    if !contents.doubts.missing_ends.is_empty() {
+        text += " missing";
+    }
+    Ok(text)
+}
+
+#[test]
+fn meaning_of_end_dates_is_decided_once_for_a_file() {
+    for (events, expected) in [
+        ("01-05 08-12", "01..04 08..11"),
+        ("01-01 08-12 15-21 23-24", "01 08..12 15..21 23..24"),
+        ("08-12 31-31", "08..12 31"),
+        ("01-01 06-15 18-20 23-24", "01 06..14 18..19 23"),
+        ("01-01 03-03", "01 03"),
+        ("01-01 08-12 15-20", "01 08..11 15..19 unclear"),
+        ("01-01 08-10", "01 08..09 unclear"),
+        ("27-27 06-15", "06..14 27 missing"),
+    ] {
+        let days = march(events, Answers::default());
+        assert_eq!(days.as_deref(), Ok(expected), "{events}");
+    }
+}
+
+#[test]
+fn answers_settle_the_ends_or_are_refused() {
+    let answers = |ends, day: Option<i8>| Answers {
+        ends,
+        last_day: day.map(|day| date(2027, 3, day)),
+    };
+    let (included, excluded) = (Some(Ends::Included), Some(Ends::Excluded));
+    for (events, ends, last_day, expected) in [
+        ("01-05", included, None, Some("01..05")),
+        ("08-10 27-27", included, None, Some("08..10 27")),
+        ("08-10 27-27", excluded, None, Some("08..09 27 missing")),
+        ("08-10 27-27", excluded, Some(31), Some("08..09 27..31")),
+        ("06-15 27-27", None, Some(27), Some("06..14 27")),
+        ("06-15 27-27", None, Some(26), None),
+        ("01-01 06-15", None, Some(31), None),
+    ] {
+        let days = march(events, answers(ends, last_day)).ok();
+        assert_eq!(days.as_deref(), expected, "{events} {ends:?} {last_day:?}");
     }
 }
 
@@ -409,6 +470,6 @@ proptest! {
         today in prop::option::of(prop::sample::select(vec![Date::MIN, date(2027, 1, 1), Date::MAX])),
     ) {
         let file = calendar(&[&format!("DTSTART:{start}|{end}|RRULE:FREQ={rule};COUNT=9")]);
-        let _ = read(file.as_bytes(), decode, &berlin(today));
+        let _ = read(file.as_bytes(), decode, &berlin(today), Answers::default());
     }
 }

@@ -92,9 +92,9 @@ pub(super) fn read(cell: &str) -> Result<DayText, Unreadable> {
     })
 }
 
-/// The name of the day type in a cell of that column: "Late Start" is `late-start`, and "Regular" is `normal`.
-pub(super) fn day_type(cell: &str) -> String {
-    let words = words(cell);
+/// The name of the day type in a cell, a heading or an event's title: "Late Start" is `late-start`, and "Regular" is `normal`.
+pub(crate) fn day_type(cell: &str) -> String {
+    let words = words(&cell.replace(DASHES, "-"));
     let built_in = built_in_type(&words.join(" ")).filter(|_| cell != words.join("-"));
     built_in.map_or_else(|| words.join("-"), str::to_owned)
 }

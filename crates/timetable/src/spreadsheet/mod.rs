@@ -25,6 +25,7 @@ mod workbook;
 use crate::refusal::Refusal;
 use crate::rule::Rule;
 
+pub(crate) use days::day_type;
 pub use export::{is_export, write};
 pub use rules::Defaults;
 

@@ -62,7 +62,11 @@ impl FromStr for When {
     fn from_str(text: &str) -> Result<When, Refusal> {
         let tidied = tidy(text);
         let words: Vec<&str> = tidied.split(' ').collect();
-        let Some(first_time) = words.iter().position(|word| begins_times(word)) else {
+        // A day type may begin with a digit.
+        let is_type = |at: usize| at == 0 && words[0].parse::<DayType>().is_ok();
+        let Some(first_time) =
+            (0..words.len()).find(|at| begins_times(words[*at]) && !is_type(*at))
+        else {
             return Err(Refusal::Invalid(format!(
                 "{} has no time of day; write it like \"mon-fri 08:00\" or \"daily 08:00-23:00\"",
                 quoted(text)

@@ -60,7 +60,7 @@ fn plan(site: &Site, events: &[&str], words: &[&str]) -> Plan {
         find_zone: |_| None,
     };
     let decode = |file: &[u8]| String::from_utf8_lossy(file).into();
-    let contents = ics::read(file.as_bytes(), decode, &place).unwrap();
+    let contents = ics::read(file.as_bytes(), decode, &place, ics::Answers::default()).unwrap();
     Plan::new(&site.table(), &contents, options, place.today)
 }
 
@@ -145,6 +145,53 @@ fn only_the_user_makes_a_title_a_holiday() {
     assert_eq!(undecided(plan(&site, &events, &[])), "Summer term");
     import(&mut site, &events, &["Summer term=ignore"]);
     assert_eq!(undecided(plan(&site, &events, &[])), "");
+}
+
+#[test]
+fn title_that_names_a_day_type_of_the_site_gets_it() {
+    let rules = ["mon-fri 08:30", "short 08:30", "2-hour-delay 10:30"];
+    let site = Site::new("UTC", rules.map(bell));
+    let events = [
+        "1,2-Hour Delay,20270302,1",
+        "2,Short Day,20270303,1",
+        "3,Regular,20270304,1",
+        "4,Exam,20270305,1",
+    ];
+    for (words, expected) in [
+        (&[][..], "2-hour-delay short normal undecided"),
+        (&["type:holiday"], "2-hour-delay short normal holiday"),
+        (&["type:ignore"], "2-hour-delay short normal ignore"),
+        (
+            &["short day=ignore"],
+            "2-hour-delay ignore normal undecided",
+        ),
+    ] {
+        let titles = plan(&site, &events, words).titles;
+        let fates = titles.iter().map(|one| {
+            if one.is_undecided {
+                "undecided".into()
+            } else {
+                one.choice.to_string()
+            }
+        });
+        assert_eq!(Vec::from_iter(fates).join(" "), expected);
+    }
+}
+
+#[test]
+fn ends_in_doubt_refuse_the_import_unless_their_events_are_ignored() {
+    let summer = "s,Summer,20270703,0,DTEND:20270703";
+    for (end, title, flag) in [
+        ("0322", "Summer", "--last-day"),
+        ("0324", "Spring", "--ends"),
+    ] {
+        let spring = format!("b,Spring,20270306,0,DTEND:2027{end}");
+        let events = [&*spring, summer];
+        let refusal = plan(&school(), &events, &["type:holiday"]).check();
+        assert_says(&[refusal.unwrap_err().to_string()], &[title, flag]);
+        let words = ["type:holiday", &format!("{title}=ignore")];
+        assert_eq!(plan(&school(), &events, &words).check(), Ok(()));
+    }
 }
 
 #[test]

@@ -70,6 +70,26 @@ fn mistakes_are_refused_with_an_example() {
 }
 
 #[test]
+fn day_type_may_begin_with_a_digit_unless_it_is_a_time_or_a_date() {
+    for name in [
+        "2-hour-delay",
+        "90min",
+        "10am-start",
+        "1st-day",
+        "2027-exams",
+    ] {
+        for text in [format!("{name} 10:00"), format!("{name} mon-fri 10:00")] {
+            let when: When = text.parse().unwrap();
+            assert_eq!(when.day_type().map(DayType::as_str), Some(name));
+            assert_eq!(when.to_string(), text);
+        }
+    }
+    for name in ["8am", "8am-9pm", "8-9", "8h30", "2027-03-01", "1-mar-2027"] {
+        assert!(name.parse::<DayType>().is_err(), "{name}");
+    }
+}
+
+#[test]
 fn parts_that_do_not_fit_together_are_refused() {
     let action = Action::Play {
         music: "Jazz".into(),

@@ -8,12 +8,13 @@ use serde::Serialize;
 use super::requests::{discard_sounds, name_of, read, refusal, report, upload_sound, warn_of_edit};
 use super::{has_sound, previews, question, report_added, sound_name};
 use crate::base::error::AppError;
-use crate::features::timetable::imports::{CalendarQuery, SheetImport, SheetQuery};
+use crate::features::timetable::imports::{CalendarImport, CalendarQuery, SheetImport, SheetQuery};
 use crate::features::timetable::report::Report;
 use crate::features::timetable::routes::{HOLIDAYS, IMPORT, PREVIEW_HOLIDAYS, PREVIEW_IMPORT};
 use crate::network::client::CommandClient;
 use lanradio_media::text::as_text;
 use lanradio_sys::clock::zone_name;
+use lanradio_sys::signals::Signals;
 use lanradio_sys::terminal::stdin_is_terminal;
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_timetable::{Replace, ics};
@@ -68,10 +69,8 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
         ..task.query
     };
     if !query.dry_run && stdin_is_terminal() {
-        let choices = ask_choices(client, &query, &bytes);
-        query
-            .map
-            .extend(choices.map_err(|error| cannot_import(&task.file, &error))?);
+        let asked = ask_questions(client, &mut query, &bytes);
+        asked.map_err(|error| cannot_import(&task.file, &error))?;
     }
     let endpoint = if query.dry_run {
         PREVIEW_HOLIDAYS
@@ -86,6 +85,18 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
         if import.titles.iter().any(|title| title.undecided) {
             client.note("the import asks about the undecided titles, which count as holidays here; --map, --ignore or --type settles them");
         }
+        if let Some(event) = &import.unclear_end {
+            client.note(&format!(
+                "the import asks: {} --ends included or --ends excluded settles that",
+                previews::end_question(event)
+            ));
+        }
+        if let Some(event) = &import.missing_end {
+            client.note(&format!(
+                "the import asks: {} --last-day DATE settles that",
+                previews::last_day_question(event)
+            ));
+        }
         client.warn_of(&import.edit.warnings);
     } else {
         client.note(&format!(
@@ -96,23 +107,50 @@ pub(super) fn calendar(client: &mut CommandClient<'_>, task: Calendar) -> Result
     Ok(printed(&import, task.as_json, previews::calendar))
 }
 
-/// Asks the user about each undecided title of a calendar, and returns the choices as `TITLE=CHOICE`.
-fn ask_choices(
+/// Asks the user what a calendar leaves open, and adds the answers to `query`. An answer can raise or settle the next question.
+fn ask_questions(
     client: &mut CommandClient<'_>,
-    query: &CalendarQuery,
+    query: &mut CalendarQuery,
     bytes: &[u8],
-) -> Result<Vec<String>, AppError> {
-    let preview = client.upload(PREVIEW_HOLIDAYS, query, bytes.to_vec())?;
-    let signals = &client.transport.system.signals;
+) -> Result<(), AppError> {
+    loop {
+        let preview = client.upload(PREVIEW_HOLIDAYS, &*query, bytes.to_vec())?;
+        let signals = &client.transport.system.signals;
+        if preview.titles.iter().any(|title| title.undecided) {
+            query.map.extend(ask_choices(&preview, signals)?);
+        } else if let Some(event) = &preview.unclear_end {
+            let is_included = question::decide(&previews::end_question(event), signals);
+            let is_included = is_included.ok_or_else(|| unanswered("--ends"))?;
+            query.ends = Some(if is_included { "included" } else { "excluded" }.into());
+        } else if let Some(event) = &preview.missing_end {
+            let last_day = question::date(&previews::last_day_question(event), signals);
+            query.last_day = Some(
+                last_day
+                    .ok_or_else(|| unanswered("--last-day"))?
+                    .to_string(),
+            );
+        } else {
+            return Ok(());
+        }
+    }
+}
+
+/// Asks the user about each undecided title of a calendar, and returns the choices as `TITLE=CHOICE`.
+fn ask_choices(preview: &CalendarImport, signals: &Signals) -> Result<Vec<String>, AppError> {
     let undecided = preview.titles.iter().filter(|title| title.undecided);
     let choices = undecided.map(|title| {
         let is_holiday = question::decide(&previews::holiday_question(title), signals)?;
         let choice = if is_holiday { "holiday" } else { "ignore" };
         Some(format!("{}={choice}", title.title))
     });
-    choices.collect::<Option<_>>().ok_or_else(|| {
-        refusal("a question was not answered, so nothing has changed; --map \"TITLE=TYPE\", --ignore TITLE or --type TYPE answers it in advance")
-    })
+    let choices = choices.collect::<Option<_>>();
+    choices.ok_or_else(|| unanswered("--map \"TITLE=TYPE\", --ignore TITLE or --type TYPE"))
+}
+
+fn unanswered(flags: &str) -> AppError {
+    refusal(format!(
+        "a question was not answered, so nothing has changed; {flags} answers it in advance"
+    ))
 }
 
 /// Sends the sounds and then the spreadsheet. The sounds that the site did not have are added to `stored`.

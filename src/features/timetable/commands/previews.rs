@@ -1,7 +1,9 @@
 //! Formatting of what an import does, or would do, as text.
 
 use super::tables::{self, count, line, table};
-use crate::features::timetable::imports::{CalendarImport, CalendarTitle, SheetImport};
+use crate::features::timetable::imports::{
+    CalendarDoubt, CalendarImport, CalendarTitle, SheetImport,
+};
 use crate::features::timetable::report::{Done, Rule};
 use lanradio_sys::terminal::sanitize;
 
@@ -99,6 +101,22 @@ pub(super) fn holiday_question(title: &CalendarTitle) -> String {
     sanitize(&format!(
         "Is \"{}\" ({days}) a holiday, without bells?",
         titled(&title.title)
+    ))
+}
+
+/// The question that settles the meaning of a calendar's end dates.
+pub(super) fn end_question(event: &CalendarDoubt) -> String {
+    let date = event.date.strftime("%A %Y-%m-%d");
+    let title = titled(&event.title);
+    sanitize(&format!("Is {date} still part of \"{title}\"?"))
+}
+
+/// The question about an event that has only a start.
+pub(super) fn last_day_question(event: &CalendarDoubt) -> String {
+    let title = titled(&event.title);
+    sanitize(&format!(
+        "\"{title}\" begins on {} and has no end. What is its last day?",
+        event.date
     ))
 }
 

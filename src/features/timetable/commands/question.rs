@@ -3,9 +3,12 @@
 use std::io::{self, Read, Write};
 use std::time::Duration;
 
+use jiff::civil::Date;
+
 use lanradio_sys::signals::Signals;
 use lanradio_sys::standard_error::{in_ascii, knows_utf8};
 use lanradio_sys::system::files::{file_of, wait_until_readable};
+use lanradio_timetable::parse_date;
 
 /// A terminal's longest line. Reading it whole leaves nothing of the answer for the shell.
 const MAX_LINE_BYTES: usize = 4_096;
@@ -25,6 +28,15 @@ pub(super) fn decide(question: &str, signals: &Signals) -> Option<bool> {
             "y" | "yes" => return Some(true),
             "n" | "no" => return Some(false),
             _ => {}
+        }
+    }
+}
+
+/// Asks `question`, which must be sanitised, until the answer is a date. Returns `None` after Ctrl-C or the end of the input.
+pub(super) fn date(question: &str, signals: &Signals) -> Option<Date> {
+    loop {
+        if let Ok(date) = parse_date(&ask(&format!("{question} [YYYY-MM-DD] "), signals)?) {
+            return Some(date);
         }
     }
 }

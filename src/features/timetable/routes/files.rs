@@ -28,7 +28,7 @@ use lanradio_media::text::as_text;
 use lanradio_timetable::calendar_import::{Options, Plan};
 use lanradio_timetable::spreadsheet::{self, Defaults};
 use lanradio_timetable::{
-    Action, BUILT_IN_SOUNDS, Edit, Replace, Rule, RuleChanges, Timetable, ics,
+    Action, BUILT_IN_SOUNDS, Edit, Replace, Rule, RuleChanges, Timetable, ics, parse_date,
 };
 use lanradio_wire::directory::is_same_name;
 
@@ -207,6 +207,10 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
         default: given.r#type.as_deref().map(str::parse).transpose()?,
         mappings: mappings.collect::<Result<_, _>>()?,
     };
+    let answers = ics::Answers {
+        ends: given.ends.as_deref().map(str::parse).transpose()?,
+        last_day: given.last_day.as_deref().map(parse_date).transpose()?,
+    };
     let (table, now) = client.call(GetTimetable).await?;
     let zone = table.zone.clone();
     let zone = zone.unwrap_or_else(|| first_zone(given.zone.as_deref()));
@@ -217,7 +221,7 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
     };
     let before = Arc::clone(&table);
     let planned = off_thread(move || {
-        let contents = ics::read(&file, as_text, &place);
+        let contents = ics::read(&file, as_text, &place, answers);
         contents.map(|contents| Plan::new(&before, &contents, options, place.today))
     });
     let plan = planned.await??;
@@ -304,6 +308,8 @@ impl Parameters {
             id: self.one("id")?,
             r#type: self.one("type")?,
             map: self.filled("map").collect(),
+            ends: self.one("ends")?,
+            last_day: self.one("last_day")?,
             calendar: self.one("calendar")?,
             file: self.one("file")?,
             zone: self.one("zone")?,

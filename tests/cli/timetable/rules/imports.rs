@@ -134,6 +134,40 @@ fn title_without_a_choice_is_asked_about_or_refused() {
 
 #[test]
 #[ignore = "slow"]
+fn unclear_ends_are_asked_about_or_refused() {
+    let studio = Studio::new();
+    let room = school(&studio);
+    let file = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nSUMMARY:Break\nDTSTART:20900306\nDTEND:20900308\nEND:VEVENT\n\
+        BEGIN:VEVENT\nSUMMARY:Summer\nDTSTART:20900701\nDTEND:20900701\nEND:VEVENT\nEND:VCALENDAR\n";
+    fs::write(studio.path("term.ics"), file).unwrap();
+    let line = "schedule holidays term.ics --type holiday";
+    let run = |flags: &str| studio.run(&format!("{line} {flags}"));
+    let days = || column(&timetable(&studio)["special_days"], "days").join(" ");
+    run("").exits(1).says(&["Break", "--ends included"]);
+    run("--dry-run").exits(0).says(&["--ends included"]);
+    run("--ends excluded")
+        .exits(1)
+        .says(&["Summer", "--last-day"]);
+    for (query, question) in [("", "end dates"), ("&ends=excluded", "last day")] {
+        let path = format!("/api/v1/schedule/holidays?type=holiday{query}");
+        let (status, error) = request(page(&room), &path, Some(file.as_bytes()));
+        let error: Value = serde_json::from_slice(&error).unwrap();
+        let plain = error["plain"].as_str().unwrap();
+        assert_eq!(status, 400);
+        assert!(plain.contains(question) && !plain.contains("--"), "{plain}");
+    }
+    assert_eq!(days(), "");
+
+    let (command, mut keyboard) = at_terminal(&studio, line);
+    keyboard.write_all(b"n\nsoon\n2090-08-31\n").unwrap();
+    command.finish().exits(0).says(&["Wednesday 2090-03-08"]);
+    assert_eq!(days(), "2090-03-06..2090-03-07 2090-07-01..2090-08-31");
+    run("--ends included").exits(0);
+    assert_eq!(days(), "2090-03-06..2090-03-08 2090-07-01");
+}
+
+#[test]
+#[ignore = "slow"]
 fn choices_survive_a_backup() {
     let studio = Studio::new();
     let first = hall(&studio, "");

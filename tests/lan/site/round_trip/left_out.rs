@@ -80,6 +80,10 @@ pub(super) const INPUTS: List = &[
         "schedule/holidays?calendar",
         "it chooses the calendar to replace",
     ),
+    (
+        "schedule/holidays?ends schedule/holidays?last_day",
+        "they only say how to read the file",
+    ),
 ];
 
 /// `GET` operations that are not compared.

@@ -259,9 +259,9 @@ fn remedies_for_rows_and_columns_import() {
             "mon-fri 08:00|mon-fri 08:45",
         ),
         (
-            "regular,2 hour delay\n8:00,10:00",
+            "regular,late (2 hours)\n8:00,10:00",
             "such as Late Start",
-            ("2 hour delay", "Late Start"),
+            ("late (2 hours)", "Late Start"),
             "mon-fri 08:00|late-start mon-fri 10:00",
         ),
         (
