@@ -157,3 +157,19 @@ fn modes_that_are_set_with_nothing_on_air_apply_to_the_music_that_is_added() {
     values(studio, "repeat 0\nrandom 0", "");
     assert_eq!(modes(), ["0"; 3]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn crossfade_is_the_same_setting_in_mpd_and_on_the_command_line() {
+    let studio = &studio_with_library();
+    let room = studio.start(&format!("listen --output null --mpd {}", api(studio)));
+    room.wait_stderr("MPD");
+    assert!(values(studio, "status", "xfade").is_empty());
+    values(studio, "crossfade 6", "");
+    assert_eq!(values(studio, "status", "xfade"), ["6"]);
+    studio.run("site crossfade 11s").exits(2);
+    studio.run("site crossfade 2.5").exits(0);
+    assert_eq!(values(studio, "status", "xfade"), ["3"]);
+    studio.run("site crossfade off").exits(0);
+    assert!(values(studio, "status", "xfade").is_empty());
+}

@@ -91,6 +91,7 @@ impl Interpreter {
             ),
             Command::Lookup(lookup) => self.look_up(database, &lookup).await?,
             Command::Stored(command) => self.stored(database, &command).await?,
+            Command::Crossfade(seconds) => self.set_crossfade(seconds).await?,
             Command::Update => self.update().await?,
             Command::Order(
                 ref order @ (Order::Repeat(_) | Order::Single(_) | Order::Random(_)),
@@ -225,6 +226,16 @@ impl Interpreter {
         let actions = orders::actions(&station.view(), command, station.clock.now())?;
         self.link.act(actions).await?;
         station.edit(|view, _| view.keep_mode(order));
+        Ok(whole(""))
+    }
+
+    async fn set_crossfade<'a>(&mut self, seconds: u32) -> Result<Response<'a>, Ack> {
+        // Some clients turn it off when they connect, which must not fail for a guest.
+        let is_unchanged = self.link.station.view().crossfade_s() == u64::from(seconds);
+        if !is_unchanged || self.link.role().await? == Role::Staff {
+            let ms = u16::try_from(u64::from(seconds) * 1_000).unwrap_or(u16::MAX);
+            self.link.act(vec![Action::Crossfade(ms)]).await?;
+        }
         Ok(whole(""))
     }
 

@@ -243,6 +243,10 @@ impl Link {
                 })
                 .await?;
             }
+            Action::Crossfade(ms) => {
+                let edit = Edit::Crossfade(ms);
+                self.call(EditSite::new(number, edit)).await?;
+            }
             Action::Saved(edit) => {
                 let edit = Edit::Saved(edit);
                 self.call(EditSite::new(number, edit)).await?;

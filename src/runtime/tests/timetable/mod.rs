@@ -1,5 +1,6 @@
 //! Scheduled music.
 
+mod fades;
 mod kinds;
 mod laps;
 

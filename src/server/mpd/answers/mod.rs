@@ -14,7 +14,7 @@ use lanradio_wire::time::Instant;
 /// The commands with which a guest can wish for a song, or withdraw a wish.
 const FOR_GUESTS: &str = "add addid delete deleteid findadd searchadd";
 /// The commands that only staff may use.
-const FOR_STAFF: &str = "clear disableoutput enableoutput load move moveid next pause play playid playlistadd \
+const FOR_STAFF: &str = "clear crossfade disableoutput enableoutput load move moveid next pause play playid playlistadd \
     playlistclear playlistdelete playlistmove previous random rename repeat rescan rm save searchaddpl seek seekcur seekid setvol shuffle \
     single stop swap swapid toggleoutput update volume";
 
@@ -153,6 +153,9 @@ fn status(lines: &mut Lines, view: &View, now: Instant) {
     lines.put("partition", "default");
     lines.put("playlist", view.version);
     lines.put("playlistlength", view.entries.len());
+    if view.crossfade_s() > 0 {
+        lines.put("xfade", view.crossfade_s());
+    }
     let state = match (current, queue.paused) {
         (None, _) => "stop",
         (Some(_), true) => "pause",

@@ -27,6 +27,8 @@ pub(super) enum Action {
     Room(NodeId, VolumeChange),
     AllRooms(VolumeChange),
     Saved(SavedEdit),
+    /// Sets the crossfade, in milliseconds.
+    Crossfade(u16),
 }
 
 impl Action {

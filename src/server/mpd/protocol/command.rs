@@ -46,6 +46,8 @@ pub enum Command {
     Find(Query),
     /// Reads the library.
     Lookup(Lookup),
+    /// Sets the site's crossfade, in seconds.
+    Crossfade(u32),
     /// Makes every computer rescan its folders.
     Update,
     /// Adds songs to the queue or to a saved playlist.

@@ -126,6 +126,11 @@ impl View {
         }
     }
 
+    /// The site's crossfade in whole seconds, rounded up.
+    pub(super) fn crossfade_s(&self) -> u64 {
+        self.news.site.crossfade_ms.div_ceil(1_000)
+    }
+
     /// Keeps the mode that `order` sets, if it sets one.
     pub(super) fn keep_mode(&mut self, order: &Order) {
         let before = self.modes();
@@ -183,6 +188,8 @@ impl View {
 
     /// Applies an update from the node, and the library with its revision.
     pub(super) fn update(&mut self, news: News, catalog: &Catalog, revision: u64) {
+        let has_other_crossfade = news.site.crossfade_ms != self.news.site.crossfade_ms;
+        self.changes[Subsystem::Options as usize] += u32::from(has_other_crossfade);
         let is_same_queue = Arc::ptr_eq(&news.queue, &self.news.queue)
             && revision == self.revision
             && !self.is_stale;

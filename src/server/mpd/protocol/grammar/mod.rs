@@ -28,6 +28,7 @@ const COMMANDS: &[(&str, Parser)] = &[
     ("close", |_| Ok(Command::Close)),
     ("commands", |_| Ok(Command::Commands { are_allowed: true })),
     ("count", count),
+    ("crossfade", |words| Ok(Command::Crossfade(words.number()?))),
     ("currentsong", |_| Ok(Command::CurrentSong)),
     ("decoders", |_| NOTHING),
     ("delete", |words| order(Order::Remove(words.range()?))),
@@ -180,13 +181,12 @@ const COMMANDS: &[(&str, Parser)] = &[
 ];
 
 /// Unsupported features that clients turn off when they connect: the command, its argument for off, and the error for any other argument.
-const ALWAYS_OFF: [(&str, &str, &str); 3] = [
+const ALWAYS_OFF: [(&str, &str, &str); 2] = [
     (
         "consume",
         "0",
         "consume is not supported: played songs stay in the queue",
     ),
-    ("crossfade", "0", "crossfade is not supported"),
     (
         "replay_gain_mode",
         "off",

@@ -59,9 +59,10 @@ fn playback_queue_picture_and_volume_commands_are_parsed() {
 
 #[test]
 fn commands_that_clients_send_on_connecting_are_parsed() {
-    for line in ["consume 0", "crossfade 0", "partition default", "decoders"] {
+    for line in ["consume 0", "partition default", "decoders"] {
         assert_eq!(read(line), Command::Say(""), "{line}");
     }
+    assert_eq!(read("crossfade 0"), Command::Crossfade(0));
     let values = read("list album group albumartist group date");
     let Command::Lookup(Lookup::Values { tags, filter }) = values else {
         panic!("{values:?}")
