@@ -339,3 +339,25 @@ fn seek_that_names_a_song_does_nothing_in_the_next_one() {
         assert_eq!(position >= 20_000, has_jumped, "{position}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn seek_past_a_guessed_length_arrives_and_the_end_of_the_file_ends_the_song() {
+    let mut world = World::new();
+    world.disk.put("talk", 600);
+    world.disk.put("next", 10);
+    let room = world.listen("room", &flags());
+    world.offer(room, &["talk", "next"]);
+    world
+        .disk
+        .put_at("library/talk".as_ref(), "talk", Some(36_000));
+    world.pick(room, &["talk", "next"], When::End);
+    world.run(2.0);
+    seek(&mut world, room, 2 * HOUR);
+    world.change(room, Change::Seek(u64::MAX));
+    world.run(3.0);
+    assert!(matches!(
+        world[room].runs()[..],
+        [("talk", ..), ("next", 0, _)]
+    ));
+}

@@ -228,14 +228,14 @@ impl Stored {
         let Some(what) = error::format_of(&refusal, &self.head().unwrap_or_default())? else {
             return Err(refusal.into());
         };
-        self.decode(start)
+        self.decode_towards(start)
             .map_err(|failure| OpenError::new(refusal, what, failure))
     }
 
     /// Plays a file that our decoders have opened, unless ffmpeg is installed and may do better.
     fn accept(self, mut source: Source, start: Duration) -> Source {
         if source.is_approximate()
-            && let Ok(better) = self.decode(start)
+            && let Ok(better) = self.decode_towards(start)
         {
             return better;
         }
@@ -253,6 +253,16 @@ impl Stored {
             file.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
         }
         Ok(head)
+    }
+
+    /// Like [`Stored::decode`], but from the beginning if there is no sound at `start`. A seek beyond the end is no fault of the file.
+    fn decode_towards(&self, start: Duration) -> Result<Source, Failure> {
+        let mut decoded = self.decode(start);
+        let has_sound = |source: &mut Source| source.has_sound().unwrap_or(false);
+        if start.is_zero() || decoded.as_mut().is_ok_and(has_sound) {
+            return decoded;
+        }
+        self.decode(Duration::ZERO)
     }
 
     /// Decodes the file with ffmpeg, starting at `start`.

@@ -14,8 +14,12 @@ use super::{Input, id3};
 const FRAMES: usize = 4;
 /// The number of frames that suffice if the file ends sooner.
 const MIN_FRAMES: usize = 2;
-/// The number of bytes examined to estimate how many frames a file has.
+/// The number of bytes at the start of a file that are examined to estimate how many frames it has.
 const ESTIMATE_BYTES: usize = 64 * 1024;
+/// A longer file is also examined in this many places, because a variable bitrate follows the music.
+const PLACES: u64 = 16;
+/// The number of bytes examined in each place.
+const PLACE_BYTES: usize = 8 * 1024;
 /// The number of bytes in which frames are counted at a time.
 const COUNTED_BYTES: usize = 64 * 1024;
 
@@ -186,19 +190,41 @@ impl<H: SyncHeader> Frames<H> {
         Ok(next.is_some_and(|next| next.is_same_stream(header)) || bytes.len() == length)
     }
 
-    /// Estimates the number of remaining frames from the sizes of the next ones. Returns `None` for a pipe.
+    /// Estimates the number of remaining frames from the sizes of some of them. Returns `None` for a pipe. The input keeps its position.
     pub(super) fn estimate_remaining(input: &mut Input<'_>) -> io::Result<Option<u64>> {
         let Some(length) = input.length() else {
             return Ok(None);
         };
-        let left = length.saturating_sub(input.position());
-        let bytes = input.peek(ESTIMATE_BYTES)?;
+        let start = input.position();
+        let left = length.saturating_sub(start);
+        let (frames, bytes) = Self::run_at(input.peek(ESTIMATE_BYTES)?);
+        let by_start = (left * frames).checked_div(bytes);
+        if left < PLACES * PLACE_BYTES as u64 {
+            return Ok(by_start);
+        }
+        let mut by_places = 0;
+        for place in 0..PLACES {
+            input.seek(start + (left - PLACE_BYTES as u64) / (2 * PLACES) * (2 * place + 1))?;
+            let sample = input.peek(PLACE_BYTES)?;
+            let mut runs = (0..sample.len()).map(|at| Self::run_at(&sample[at..]));
+            let run = runs.find(|(frames, _)| *frames >= FRAMES as u64);
+            by_places += run.map_or(0, |(frames, bytes)| left / PLACES * frames / bytes);
+        }
+        input.seek(start)?;
+        // At a constant bitrate the two agree within 1 %, and the longer sample is the more precise.
+        let is_constant = |estimate: &u64| estimate.abs_diff(by_places) <= by_places / 100;
+        let by_places = Some(by_places).filter(|frames| *frames > 0);
+        Ok(by_start.filter(is_constant).or(by_places).or(by_start))
+    }
+
+    /// The number and the total length of the consecutive frames whose headers are in `bytes`, from its start on.
+    fn run_at(bytes: &[u8]) -> (u64, u64) {
         let mut at = 0;
         let mut frames = 0;
         while let Some(header) = bytes.get(at..).and_then(H::read) {
             at += header.bytes();
             frames += 1;
         }
-        Ok((at > 0).then(|| left * frames / at as u64))
+        (frames, at as u64)
     }
 }

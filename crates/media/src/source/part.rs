@@ -17,6 +17,9 @@ impl Source {
         };
         let (first, end) = (samples(start), end.map_or(u64::MAX, samples));
         let length_within = |whole: u64| whole.min(end).saturating_sub(first);
+        if self.ends_before(first) {
+            self.state = State::Ended;
+        }
         self.window.skip = self.window.skip.saturating_add(first);
         self.window.keep = length_within(self.window.keep);
         self.chosen.length.known = self.chosen.length.known.map(length_within);
@@ -24,6 +27,13 @@ impl Source {
         if self.chosen.decoder.has_independent_packets() {
             self.drop_skipped_packets();
         }
+    }
+
+    /// Whether the file declares that it ends before this sample, so that it need not be read. Ogg declares only the first stream of a chain.
+    fn ends_before(&self, sample: u64) -> bool {
+        let length = self.chosen.length;
+        let is_beyond = |known: u64| sample > known.saturating_add(length.slack);
+        length.exact && !self.is_ogg() && length.known.is_some_and(is_beyond)
     }
 
     /// Drops the packets before the window without decoding them, which would take seconds if the input cannot seek.

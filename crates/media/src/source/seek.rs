@@ -80,7 +80,7 @@ impl Source {
         self.gauge.is_some() && !(self.is_ogg() && self.format.tracks().len() > 1)
     }
 
-    fn is_ogg(&self) -> bool {
+    pub(super) fn is_ogg(&self) -> bool {
         self.format.format_info().format == FORMAT_ID_OGG
     }
 

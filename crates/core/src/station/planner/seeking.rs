@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::quick_cut::frames_to_start;
 use super::{HORIZON_FRAMES, Notice, PLANNED_FRAMES, Planning};
 use crate::station::plan::Jump;
-use crate::station::queue::{Entry, EntryId};
+use crate::station::queue::{Entry, EntryId, MAX_FRAMES};
 use lanradio_wire::asset::Asset;
 use lanradio_wire::command::{Outcome, Refusal};
 
@@ -99,22 +99,21 @@ impl Planning<'_> {
         let entry = self.plan.queue().get(song).cloned();
         let entry = entry.ok_or(Refusal::NoSuchSong)?;
         let pending = self.plan.jump.filter(|jump| jump.song == song);
-        let frame = target(pending.map_or(played, |jump| jump.frame));
+        let frame = target(pending.map_or(played, |jump| jump.frame)).min(MAX_FRAMES - 1);
         let encoded = self
             .frames
             .end(entry.encoding)
             .saturating_sub(PLANNED_FRAMES);
-        let Some(expected) = entry.expected_frames() else {
+        // The length may be a guess, so only the encoder can tell whether the target is beyond the end.
+        if entry.expected_frames().is_none() {
             return self.jump(&entry, frame.min(encoded)); // a pipe cannot be read ahead
-        };
+        }
         let is_skipped_to = self.can_restart(&entry);
         // The timeline may be playing an earlier encoding of the song.
         let is_flowing = self.plan.ready_end(self.air.next, 1, self.frames) > self.air.next;
         let is_silent =
             played == 0 || !is_flowing && self.frames.held_from(entry.encoding, played) == 0;
-        if entry.frames().is_none() && frame >= expected.max(encoded) {
-            self.skip_when_ready(song);
-        } else if !self.is_on_its_way(&entry, frame) {
+        if !self.is_on_its_way(&entry, frame) {
             self.seek_now(&entry, frame)?;
         } else if !is_skipped_to && !self.frames.can_hold(entry.encoding, frame + PLANNED_FRAMES) {
             return Err(Refusal::NotReady);
