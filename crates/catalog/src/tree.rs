@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use crate::discs::Position;
 use crate::groups::Groups;
 use crate::text::{search_key, sort_key, split, split_extension};
 use crate::texts::Texts;
@@ -40,6 +41,7 @@ impl Tree {
     /// Sorts the songs of `union` by path, and makes their tree.
     pub(crate) fn new(union: &mut Union) -> Tree {
         sort_by_path(union);
+        sort_albums(union);
         let mut by_name: Vec<u32> = (0..union.entries.len() as u32).collect();
         let mut nodes = vec![Node::default()];
         let mut parents = Vec::new();
@@ -159,6 +161,27 @@ fn sort_by_path(union: &mut Union) {
         songs.sort_by_cached_key(|entry| sort_key(split_extension(union.file_name(*entry)).0));
     }
     union.entries = entries;
+}
+
+/// Sorts each folder that holds just one album by disc and track, if every song has a position of its own. Files may be named by their titles.
+fn sort_albums(union: &mut Union) {
+    let album = |song: &u32| union.text(union.name(*song, |row| row.album));
+    let position = |song: &u32| {
+        let Position { disc, track } = Position::of(union, *song);
+        (disc.max(1), track)
+    };
+    let mut songs = Vec::from_iter(union.indexes());
+    for folder in songs.chunk_by_mut(|a, b| union.folder(*a) == union.folder(*b)) {
+        let title = album(&folder[0]);
+        if title.is_empty() || folder.iter().any(|song| album(song) != title) {
+            continue;
+        }
+        let sorted: BTreeMap<_, u32> = folder.iter().map(|song| (position(song), *song)).collect();
+        if sorted.len() == folder.len() && sorted.keys().all(|(_, track)| *track > 0) {
+            folder.copy_from_slice(&Vec::from_iter(sorted.into_values()));
+        }
+    }
+    union.entries = songs.iter().map(|song| union.entry(*song)).collect();
 }
 
 /// A sort key that keeps each folder together with its subfolders, even if another folder's name differs only in case.

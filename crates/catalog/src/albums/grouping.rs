@@ -24,6 +24,8 @@ pub(super) struct Piece {
     pub(super) tracks: Vec<Track>,
     /// `None` for various artists.
     pub(super) artist: Option<Name>,
+    /// Its discs are numbered by [`separate_discs`], and not by tags or names.
+    pub(super) is_renumbered: bool,
 }
 
 /// A song that has an album tag. The fields are ordered so that sorting puts the tracks of a piece next to each other.
@@ -35,7 +37,7 @@ pub(super) struct Track {
     album: u32,
     album_artist: u32,
     artist: u32,
-    disc: u16,
+    pub(super) disc: u16,
     /// The track number, or 0 if there is none.
     number: u16,
     pub(super) song: u32,
@@ -66,10 +68,33 @@ pub(super) fn albums(union: &Union, ranks: &Ranks, rules: Rules) -> Vec<Piece> {
         a.artist.is_some() && a.name(ranks) == b.name(ranks)
     });
     for album in &mut albums {
+        album.is_renumbered = rules == Rules::Current && separate_discs(&mut album.tracks);
         let order = |track: &Track| (track.disc, track.number == 0, track.number, track.song);
         album.tracks.sort_by_key(order);
     }
     albums
+}
+
+/// Begins a new disc wherever the count starts again in the order of the file names, as it does with a cue sheet for each side. Numbers that
+/// clash in any other way say nothing about discs. Returns whether it has added a disc.
+fn separate_discs(tracks: &mut [Track]) -> bool {
+    if most_repeats(tracks) < 2 {
+        return false;
+    }
+    tracks.sort_by_key(|track| (track.disc, track.number == 0, track.song));
+    let goes_back = |a: &Track, b: &Track| a.disc == b.disc && (1..=a.number).contains(&b.number);
+    if tracks
+        .windows(2)
+        .any(|pair| goes_back(&pair[0], &pair[1]) && pair[1].number > 1)
+    {
+        return false;
+    }
+    for (added, run) in (0..=u16::MAX).zip(tracks.chunk_by_mut(|a, b| !goes_back(a, b))) {
+        for track in run {
+            track.disc = track.disc.saturating_add(added);
+        }
+    }
+    true
 }
 
 /// The songs that have an album tag, sorted.
@@ -135,6 +160,7 @@ fn pieces(union: &Union, tracks: &[Track]) -> (Vec<Piece>, Vec<Piece>) {
     let piece = |tracks: &[Track], artist| Piece {
         tracks: tracks.to_vec(),
         artist,
+        is_renumbered: false,
     };
     let mut pieces = Vec::new();
     let mut compilations = Vec::new();

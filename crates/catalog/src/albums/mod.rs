@@ -29,6 +29,8 @@ pub(crate) struct Albums {
     by_id: Vec<(AlbumId, u32)>,
     /// The album of each song, or [`NO_ALBUM`].
     of_song: Vec<u32>,
+    /// The disc of each song whose album has more discs than its tags and names say.
+    pub(crate) discs: BTreeMap<u32, u16>,
 }
 
 #[derive(Debug)]
@@ -47,6 +49,7 @@ impl Albums {
         let mut members = Vec::with_capacity(union.entries.len());
         let mut of_song = vec![NO_ALBUM; union.entries.len()];
         let mut by_id = BTreeMap::new();
+        let mut discs = BTreeMap::new();
         for (index, album) in (0..).zip(albums) {
             let mut own_id = None;
             for track in &album.tracks {
@@ -56,6 +59,9 @@ impl Albums {
                     own_id.get_or_insert(*free.key());
                     free.insert(index);
                 }
+            }
+            if album.is_renumbered {
+                discs.extend(album.tracks.iter().map(|track| (track.song, track.disc)));
             }
             let first = album.tracks[0].song;
             // No id is left for the second part of what that release takes for one album.
@@ -72,6 +78,7 @@ impl Albums {
             list,
             by_id: by_id.into_iter().collect(),
             of_song,
+            discs,
         }
     }
 

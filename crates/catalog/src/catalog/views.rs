@@ -181,9 +181,10 @@ impl<'a> Song<'a> {
         Some(Album::new(self.catalog, album).id())
     }
 
-    /// The number of its disc, from its tags or else from the name of its folder or file.
+    /// The number of its disc, from its tags, the name of its folder or file, or where the track numbers start again.
     pub fn disc(&self) -> Option<u16> {
-        Some(self.position().disc).filter(|disc| *disc > 0)
+        let counted = self.catalog.albums.discs.get(&self.main().index).copied();
+        counted.or_else(|| Some(self.position().disc).filter(|disc| *disc > 0))
     }
 
     /// Its number on that disc.
@@ -360,7 +361,7 @@ impl<'a> Folder<'a> {
         self.catalog.list(folders, Folder::new)
     }
 
-    /// The songs directly in it, by name.
+    /// The songs directly in it, by name, or by disc and track if they are one album.
     pub fn songs(&self) -> List<'a, Song<'a>> {
         let songs = self.catalog.tree.own_songs(self.index);
         self.catalog.range(songs, Song::new)

@@ -45,7 +45,7 @@ pub struct AllTags {
     pub album_artists: Vec<String>,
     /// True if the album is marked as a compilation.
     pub is_compilation: bool,
-    /// The number of its disc in the album.
+    /// The number of its disc in the album. Each side of a record counts as a disc.
     pub disc: Option<u32>,
     /// Its number on that disc.
     pub track: Option<u32>,
@@ -90,8 +90,19 @@ impl AllTags {
         names.into_tags(None)
     }
 
+    /// The tags in fields that are named like Vorbis comments: `TITLE`, `ARTIST`, `ALBUM`, `GENRE`, `DATE`, `DISCNUMBER` and `TRACKNUMBER`.
+    pub fn named(fields: &[(&str, String)]) -> AllTags {
+        let mut names = Names::default();
+        for (name, text) in fields {
+            names.add_list(name, std::slice::from_ref(text));
+            names.add_other(name, text);
+        }
+        names.into_tags(None)
+    }
+
     /// Fills in the missing values from `others`.
-    pub(super) fn or(self, others: AllTags) -> AllTags {
+    #[must_use]
+    pub fn or(self, others: AllTags) -> AllTags {
         let values = |tag: &Option<String>, own, others| if tag.is_some() { own } else { others };
         AllTags {
             artists: values(&self.names.artist, self.artists, others.artists),
@@ -243,7 +254,7 @@ struct Names {
     genres: Vec<String>,
     dates: Vec<String>,
     disc: Option<u32>,
-    track: Option<u32>,
+    track: Option<values::Track>,
     is_compilation: bool,
     gains: GainTags,
     /// The name of the first field with artists. Another field may list them again.
@@ -298,7 +309,7 @@ impl Names {
         match &*name.to_ascii_uppercase() {
             "ALBUM_ARTIST" => self.add_text(Field::AlbumArtist, text),
             "DISCNUMBER" | "DISC" => self.add_text(Field::DiscNumber, text),
-            "TRACKNUMBER" | "PART_NUMBER" => self.add_text(Field::TrackNumber, text),
+            "TRACKNUMBER" | "TRACK" | "PART_NUMBER" => self.add_text(Field::TrackNumber, text),
             "ARTISTS" => self.single_artists.extend(clean(text)),
             "COMPILATION" | "TCMP" | "WM/ISCOMPILATION" => self.add_text(Field::Compilation, text),
             "GENRE" => self.add_text(Field::Genre, text),
@@ -336,11 +347,11 @@ impl Names {
             }
             Field::Date => &mut self.dates,
             Field::DiscNumber => {
-                self.disc = self.disc.or(number(text));
+                self.disc = self.disc.or(values::number(text));
                 return;
             }
             Field::TrackNumber => {
-                self.track = self.track.or(number(text));
+                self.track = self.track.or(values::Track::read(text));
                 return;
             }
             Field::Compilation => {
@@ -404,20 +415,17 @@ impl Names {
                 artist: artist.or(whole_artist).or(album_artist.clone()),
             },
             album_artist,
-            disc: self.disc,
-            track: self.track,
+            disc: self
+                .track
+                .and_then(|track| track.side_on(self.disc))
+                .or(self.disc),
+            track: self.track.map(|track| track.number),
             genre: joined(&self.genres),
             date: self.dates.into_iter().next(),
             cover: None,
             gains: self.gains,
         }
     }
-}
-
-/// Reads `3`, `03` or `3/12`. Zero means that the number is not set.
-fn number(text: &str) -> Option<u32> {
-    let number = text.split('/').next()?.trim().parse().ok()?;
-    (number > 0).then_some(number)
 }
 
 fn is_set(flag: &str) -> bool {

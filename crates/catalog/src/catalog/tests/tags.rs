@@ -131,3 +131,37 @@ fn albums_and_folders_are_found_by_their_whole_names() {
     );
     assert!(folders("Classics").is_empty());
 }
+
+#[test]
+fn count_that_starts_again_in_a_folder_begins_a_new_disc() {
+    let lines = [
+        "R/Side A #1.flac|1|Q|Record|1",
+        "R/Side A #2.flac|2|Q|Record|2",
+        "R/Side B #1.flac|3|Q|Record|1",
+        "R/Side B #2.flac|4|Q|Record|2",
+        "R/Side B #3.flac|5|Q|Record|3",
+        "R/Side C #1.flac|6|Q|Record|1",
+    ];
+    assert_eq!(albums(&lines), ["Q: Record: 123456"]);
+    let catalog = catalog(&lines);
+    let discs = catalog.folder("R").unwrap().songs().map(|song| song.disc());
+    assert!(discs.eq([1, 1, 2, 2, 2, 3].map(Some)));
+}
+
+#[test]
+fn number_that_is_merely_repeated_begins_no_disc() {
+    let lines = ["a|1|Q|R|1", "b|3|Q|R|3", "c|2|Q|R|2", "d|4|Q|R|3"];
+    assert_eq!(albums(&lines), ["Q: R: 1234"]);
+    assert!(catalog(&lines).songs().all(|song| song.disc().is_none()));
+}
+
+#[test]
+fn folder_of_one_album_is_in_its_order_and_any_other_by_name() {
+    let listed = |lines: &[&str]| paths(catalog(lines).folder("").unwrap().songs()).concat();
+    assert_eq!(listed(&["a|||R|3", "b|||R|1", "c|||R|2"]), "bca");
+    for other in ["c|||S|2", "c|||R", "c|||R|1"] {
+        assert_eq!(listed(&["a|||R|3", "b|||R|1", other]), "abc", "{other}");
+    }
+    let catalog = catalog(&["a|1||R|2", "b|2||R|1"]);
+    assert_eq!(catalog.by_path("a").unwrap().title(), "1");
+}
