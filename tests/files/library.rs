@@ -218,6 +218,76 @@ fn library_lists_the_same_songs_and_sources_as_send() {
 }
 
 #[test]
+fn cue_sheet_is_a_source_of_tags_and_its_edits_are_followed() {
+    let studio = Studio::new();
+    song(&studio, "music/image.mp3", "Whole");
+    let remarks = "REM GENRE \"Jazz; Soul\"\nrem date 1974\nREM DISCNUMBER 2\n";
+    put(&studio, "music/image.cue", format!("{remarks}{SHEET}"));
+    let watch = Watch::music(&studio);
+    let two = record(&watch.settled(), "Two");
+    assert_eq!(two.genres, ["Jazz", "Soul"]);
+    assert_eq!(
+        (&*two.date, two.disc, two.track),
+        ("1974", Some(2), Some(2))
+    );
+    put(&studio, "music/image.cue", SHEET);
+    assert_eq!(record(&watch.rescanned(), "Two").date, "");
+}
+
+#[test]
+fn sheet_with_a_file_for_each_track_fills_in_the_missing_tags() {
+    let studio = Studio::new();
+    song(&studio, "music/b.mp3", "");
+    song(&studio, "music/a.mp3", "Tagged");
+    let sheet = SHEET
+        .replace("image", "b")
+        .replace("TRACK 02", "FILE a.mp3 MP3\nTRACK 02");
+    put(&studio, "music/live.cue", sheet);
+    let scan = Watch::music(&studio).settled();
+    assert_eq!(listed(&scan), ["a.mp3=Tagged", "b.mp3=One"]);
+    let song = record(&scan, "Tagged");
+    assert_eq!(
+        (&*song.artist, &*song.album, song.track),
+        ("Band", "Live", Some(2))
+    );
+}
+
+#[test]
+fn flac_is_divided_by_its_own_sheet_in_the_library_and_in_a_sent_folder() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    let tag = format!("CUESHEET=REM GENRE Jazz\n{SHEET}");
+    let music = testkit::music::tones(44_100, &[440.0], 1.0);
+    music.save(&studio.path("music/live.flac"), &["-metadata", &tag]);
+    let watch = Watch::music(&studio);
+    let scan = watch.settled();
+    assert_eq!(listed(&scan), ["live #1.flac=One", "live #2.flac=Two"]);
+    assert_eq!(record(&scan, "Two").genre, "Jazz");
+    let sent = music_files::find(&[studio.path("music")]).unwrap().files;
+    assert_eq!(
+        ["One", "Two"].map(|title| watch.item(&scan, title)),
+        sent[..]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn side_of_a_record_is_its_disc_in_the_common_formats() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    let music = testkit::music::tones(48_000, &[440.0], 0.2);
+    for format in ["flac", "mka", "mp3", "ogg", "opus", "wv"] {
+        let path = studio.path(&format!("music/{format}.{format}"));
+        music.save(&path, &["-metadata", "track=B3"]);
+    }
+    let scan = Watch::music(&studio).settled();
+    assert_eq!(scan.index.len(), 6);
+    for song in scan.index.records() {
+        assert_eq!((song.disc, song.track), (Some(2), Some(3)), "{song:?}");
+    }
+}
+
+#[test]
 fn new_changed_and_deleted_files_are_followed() {
     let studio = Studio::new();
     let [a, b] = ["a", "b"].map(|name| song(&studio, format!("music/{name}.mp3"), name));

@@ -20,7 +20,8 @@ pub struct Renamed {
 }
 
 impl Renamed {
-    /// Pairs the files that have changed, first by what a plain rename keeps, and then by what a tag editor keeps when it renumbers.
+    /// Pairs the files that have changed, by what a plain rename keeps, then by what a tag editor keeps when it renumbers, and last by what
+    /// a track of a cue sheet keeps when its start moves.
     pub fn between(old: &FolderIndex, new: &FolderIndex) -> Renamed {
         let mut before = changed(old, new);
         if before.is_empty() {
@@ -28,7 +29,7 @@ impl Renamed {
         }
         let mut after = changed(new, old);
         let mut new_ids = BTreeMap::new();
-        for traits in [file_traits, song_traits] {
+        for traits in [file_traits, song_traits, track_traits] {
             let candidates = unique(&after, new, traits);
             for (key, old_id) in unique(&before, old, traits) {
                 if let Some(&new_id) = candidates.get(&key) {
@@ -106,6 +107,10 @@ fn song_traits(song: &Record) -> String {
     )
 }
 
+fn track_traits(track: &Record) -> String {
+    format!("{} {} {}", track.bytes, track.modified_s, track.path)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -158,6 +163,22 @@ mod tests {
                 .title,
             "Song 1"
         );
+    }
+
+    #[test]
+    fn track_whose_start_has_moved_is_followed() {
+        let [old, new] = [1, 2].map(|version| {
+            let mut builder = FolderIndexBuilder::new(FolderIndexId(1));
+            let record = Record {
+                id: SongId(version),
+                path: "image #1.flac".into(),
+                frames: 500 + version,
+                ..Record::default()
+            };
+            builder.push(&record).unwrap();
+            builder.build()
+        });
+        assert_eq!(Renamed::between(&old, &new).new_id(SongId(1)), SongId(2));
     }
 
     #[test]

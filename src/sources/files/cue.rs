@@ -1,8 +1,9 @@
 //! Parser for cue sheets, which divide the files of an album into tracks.
 //!
 //! A track runs from its `INDEX 01` to that of the next track in the same file. Gaps thus belong to the track before them, and an album plays
-//! without a break.
+//! without a break. The first track of a file also has whatever comes before its `INDEX 01`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::playlists::text::Text;
@@ -10,13 +11,17 @@ use crate::base::error::music::{CueError, MAX_CUE_TRACKS};
 use lanradio_media::tags::clean;
 
 /// Times are given in minutes, seconds and CD sectors.
-const SECTORS_PER_SECOND: u32 = 75;
+pub(super) const SECTORS_PER_SECOND: u32 = 75;
+/// The remarks that are tags.
+const TAGS: [&str; 3] = ["GENRE", "DATE", "DISCNUMBER"];
 
 /// An album.
 #[derive(Debug, Default)]
 pub(super) struct Sheet {
     pub(super) title: Option<String>,
     pub(super) performer: Option<String>,
+    /// The names and values of the album's remarks that are [`TAGS`]. The last of each name counts.
+    pub(super) remarks: BTreeMap<&'static str, String>,
     /// The files that have audio tracks, in order.
     pub(super) files: Vec<File>,
 }
@@ -77,6 +82,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Sheet, CueError> {
             (b"TITLE", Some(draft)) => draft.track.title = name(),
             (b"PERFORMER", None) => sheet.performer = name(),
             (b"PERFORMER", Some(draft)) => draft.track.performer = name(),
+            (b"REM", None) => sheet.remarks.extend(tag_in(&text.decode(value))),
             (b"INDEX", Some(draft)) => {
                 if let Some(start) = start_of(&text.decode(value)) {
                     draft.track.start = start;
@@ -86,7 +92,18 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Sheet, CueError> {
             _ => {}
         }
     }
+    let data = drafts.iter().filter(|draft| !draft.is_audio);
+    let data_tracks = Vec::from_iter(data.map(|draft| draft.track.number));
     sheet.files = files_of(drafts)?;
+    for first in sheet
+        .files
+        .iter_mut()
+        .filter_map(|file| file.tracks.first_mut())
+    {
+        if !data_tracks.contains(&(first.number - 1)) {
+            first.start = Duration::ZERO;
+        }
+    }
     Ok(sheet)
 }
 
@@ -117,6 +134,15 @@ fn files_of(drafts: Vec<Draft>) -> Result<Vec<File>, CueError> {
     } else {
         Ok(files)
     }
+}
+
+/// The name and the value in `GENRE "Hard Bop"`. `None` for any other remark.
+fn tag_in(remark: &str) -> Option<(&'static str, String)> {
+    let (name, value) = remark.split_once(char::is_whitespace)?;
+    let name = TAGS
+        .into_iter()
+        .find(|tag| tag.eq_ignore_ascii_case(name))?;
+    Some((name, clean(unquoted(value.trim()))?))
 }
 
 /// The name in `"My Album.wav" WAVE`. The quotes and the type are optional.
@@ -195,6 +221,16 @@ mod tests {
               FILE no 2.wav\nINDEX 01 00:00:00\n",
         );
         assert_eq!(tracks(&sheet.unwrap()), ["1.wav ? 0..", "no 2.wav Two 0.."]);
+    }
+
+    #[test]
+    fn sound_before_the_first_index_belongs_to_the_first_track_but_data_does_not() {
+        let rest = "INDEX 00 00:00:00\nINDEX 01 00:30:00\nTRACK 02 AUDIO\nINDEX 01 01:00:00\n";
+        let of = |kind| {
+            tracks(&parse(format!("FILE a.bin\nTRACK 01 {kind}\n{rest}").as_bytes()).unwrap())
+        };
+        assert_eq!(of("AUDIO"), ["a.bin ? 0..60000", "a.bin ? 60000.."]);
+        assert_eq!(of("MODE1/2352"), ["a.bin ? 60000.."]);
     }
 
     #[test]

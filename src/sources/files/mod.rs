@@ -2,6 +2,7 @@
 
 pub(crate) mod artwork;
 mod cue;
+mod embedded_cue;
 pub(crate) mod mirror;
 pub mod music_files;
 pub(crate) mod names;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::playlists;
-use super::reading::{Failure, apply_sheet, describe, stamp_of, summary_of, title_of};
+use super::reading::{Failure, describe, stamp_of, summary_of, title_of};
 use super::root::Root;
 use super::walk::{Found, FoundPlaylist, Walk};
 use crate::features::library::omissions::{Omissions, Reason};
@@ -183,12 +183,10 @@ impl<'a> Pass<'a> {
         if found.item.is_upload && old.frames == 0 {
             return None;
         }
-        let mut renamed = old.clone();
-        apply_sheet(&mut renamed, &found.item);
         // A record of release 0.1.2 has no stamp, so its file is read again for the facts that it lacks.
         let is_same = (old.source, old.stamp) == (new.source, new.stamp)
             && old.locator == new.locator
-            && (found.item.part.is_none() || (old == renamed && old.track == new.track));
+            && (found.item.part.is_none() || old.track == new.track);
         is_same.then(|| Record {
             path: new.path.clone(),
             has_artwork_file: new.has_artwork_file,
@@ -218,7 +216,7 @@ impl<'a> Pass<'a> {
         let failure = match summary {
             Ok(summary) => {
                 self.has_new_songs = true;
-                return Some(describe(found.record, item, summary));
+                return Some(describe(found.record, item, &found.sheet, summary));
             }
             Err(failure) => *failure,
         };

@@ -8,6 +8,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use super::length;
 use crate::features::library::omissions::Reason;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
+use crate::sources::files::music_files::SheetTags;
 use crate::sources::files::origin::Origins;
 use crate::sources::files::{artwork, summary};
 use crate::sources::item::Item;
@@ -15,12 +16,12 @@ use lanradio_catalog::{Record, SongId};
 use lanradio_media::picture::Picture;
 use lanradio_media::source::SourceError;
 use lanradio_media::summary::Summary;
-use lanradio_media::tags::clean;
+use lanradio_media::tags::{AllTags, clean};
 use lanradio_sys::system::files::change_time;
 
 const FRAME: Duration = Duration::from_millis(20);
 /// Part of every stamp. Raise it when a release reads more from the same files, so that stored indexes are corrected by their next scan.
-const READER_VERSION: u64 = 1;
+const READER_VERSION: u64 = 2;
 
 /// Why a file is not listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +56,12 @@ pub fn record_of(item: &Item, name: &str) -> Option<Record> {
     let mut record = identify(&Origins::new(), item, &real, &file)?;
     record.path = name.to_owned();
     record.has_artwork_file = !item.is_upload && artwork::beside(&item.path).is_some();
-    Some(describe(record, item, &summary_of(item).ok()?))
+    Some(describe(
+        record,
+        item,
+        &sheet_tags(item, None),
+        &summary_of(item).ok()?,
+    ))
 }
 
 /// The artwork in a file that the user has named or uploaded, or else beside it. It blocks.
@@ -103,7 +109,18 @@ pub(super) fn stamp_of(file: &Metadata) -> u32 {
         .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     let modified_ns = modified.unwrap_or_default().as_nanos() as u64;
     let state = [file.len(), modified_ns, change_time(file), READER_VERSION].map(u64::to_be_bytes);
-    let hash = blake3::hash(state.as_flattened());
+    stamp_from(state.as_flattened())
+}
+
+/// The stamp of a song, from that of its file and what its cue sheet says.
+pub(super) fn stamp_with(file_stamp: u32, sheet: &SheetTags) -> u32 {
+    sheet.iter().fold(file_stamp, |stamp, (name, value)| {
+        stamp_from(format!("{stamp} {name} {value}").as_bytes())
+    })
+}
+
+fn stamp_from(state: &[u8]) -> u32 {
+    let hash = blake3::hash(state);
     u32::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])).max(1)
 }
 
@@ -129,9 +146,19 @@ pub(super) fn summary_of(item: &Item) -> Result<Summary, Failure> {
     }
 }
 
-/// Completes a record with its file's tags. For a part, the cue sheet overrules them. It blocks to check the length of an upload.
-pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Record {
-    let tags = &summary.tags;
+/// Completes a record with the tags of its file and its cue `sheet`. It blocks to check the length of an upload.
+pub(super) fn describe(
+    mut record: Record,
+    item: &Item,
+    sheet: &SheetTags,
+    summary: &Summary,
+) -> Record {
+    let (own, sheet) = (summary.tags.clone(), AllTags::named(sheet));
+    // The tags of a file that is divided describe the whole album.
+    let tags = match item.part {
+        Some(_) => sheet.or(own),
+        None => own.or(sheet),
+    };
     let text = |tag: &Option<String>| tag.clone().unwrap_or_default();
     let number = |tag: Option<u32>| u16::try_from(tag?).ok();
     record.title = tags
@@ -161,7 +188,6 @@ pub(super) fn describe(mut record: Record, item: &Item, summary: &Summary) -> Re
                 .end
                 .or(length)
                 .map(|end| end.saturating_sub(part.start));
-            apply_sheet(&mut record, item);
         }
     }
     let frames = length.map_or(0, |length| length.as_nanos().div_ceil(FRAME.as_nanos()));
@@ -176,23 +202,21 @@ pub(super) fn title_of(path: &str) -> String {
         .unwrap_or_default()
 }
 
-/// Replaces the names in the record of a part with those that its cue sheet has.
-pub(super) fn apply_sheet(record: &mut Record, item: &Item) {
-    let Some(part) = &item.part else { return };
-    if item
-        .artist
-        .as_ref()
-        .is_some_and(|artist| **artist != record.artist)
-    {
-        record.artists.clear();
+/// What a cue sheet says about an item: its own names, and what the sheet says `of_file`. The names from a playlist do not count.
+pub(super) fn sheet_tags(item: &Item, of_file: Option<&SheetTags>) -> SheetTags {
+    if item.part.is_none() && of_file.is_none() {
+        return SheetTags::new();
     }
-    for (field, name) in [
-        (&mut record.title, &item.title),
-        (&mut record.artist, &item.artist),
-        (&mut record.album, &part.album),
-    ] {
-        if let Some(name) = name {
-            *field = name.to_string();
-        }
-    }
+    let album = item.part.as_ref().and_then(|part| part.album.as_deref());
+    let names = [
+        ("TITLE", item.title.as_deref()),
+        ("ARTIST", item.artist.as_deref()),
+        ("ALBUM", album),
+    ];
+    let names = names
+        .into_iter()
+        .filter_map(|(name, value)| Some((name, value?.to_owned())));
+    names
+        .chain(of_file.into_iter().flatten().cloned())
+        .collect()
 }

@@ -1,19 +1,19 @@
 //! The songs and playlist files of a root, one folder at a time, so that a large library is never in memory as a list of paths.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 use std::ffi::OsStr;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use super::playlists;
-use super::reading::{Failure, identify};
+use super::reading::{Failure, identify, sheet_tags, stamp_with};
 use super::root::{Root, locator};
 use crate::features::library::omissions::{Omissions, Reason};
 use crate::features::library::upload_folder::{LISTED_IN, StoredUpload, library_path};
 use crate::sources::files::artwork::Pictures;
 use crate::sources::files::mirror;
-use crate::sources::files::music_files::{Contents, MAX_DEPTH, MusicError};
+use crate::sources::files::music_files::{Contents, MAX_DEPTH, MusicError, SheetTags};
 use crate::sources::files::names::{is_clutter, text_of};
 use crate::sources::files::origin::Origins;
 use crate::sources::item::Item;
@@ -28,6 +28,8 @@ pub(super) struct Found {
     pub(super) item: Item,
     /// The song's record, without the fields that come from tags.
     pub(super) record: Record,
+    /// What its cue sheet says about it, if it has one.
+    pub(super) sheet: SheetTags,
     /// Reading the file would download it.
     pub(super) is_placeholder: bool,
 }
@@ -49,6 +51,8 @@ pub(super) struct Walk<'a> {
     songs: VecDeque<(Item, usize)>,
     /// Songs that are links. They come last, so that a file is listed under its own name if possible.
     links: VecDeque<(Item, usize)>,
+    /// What the cue sheets of the current folder say about its files.
+    sheet_tags: HashMap<PathBuf, SheetTags>,
     /// The uploads still to be found.
     uploads: Vec<StoredUpload>,
     /// The pictures of the latest song's folder.
@@ -88,6 +92,7 @@ impl<'a> Walk<'a> {
             folders,
             songs,
             links: VecDeque::new(),
+            sheet_tags: HashMap::new(),
             uploads,
             pictures: None,
             root,
@@ -124,6 +129,7 @@ impl<'a> Walk<'a> {
         for tracks in contents.songs.chunk_by(|a, b| a.path == b.path) {
             self.songs.extend(tracks.iter().cloned().zip(1..));
         }
+        self.sheet_tags = contents.sheet_tags;
         if folder.components().count() + 1 < self.top.components().count() + MAX_DEPTH {
             self.folders.extend(contents.folders.into_iter().rev());
         } else {
@@ -194,6 +200,7 @@ impl<'a> Walk<'a> {
         Some(Found {
             item,
             record,
+            sheet: SheetTags::new(),
             is_placeholder: false,
         })
     }
@@ -239,10 +246,13 @@ impl<'a> Walk<'a> {
             .pictures
             .get_or_insert_with(|| Pictures::of(folder, within));
         record.has_artwork_file = pictures.has_one_for(&item.path);
+        let sheet = sheet_tags(&item, self.sheet_tags.get(&item.path));
+        record.stamp = stamp_with(record.stamp, &sheet);
         item.path = real;
         Some(Found {
             item,
             record,
+            sheet,
             is_placeholder: is_placeholder(file),
         })
     }

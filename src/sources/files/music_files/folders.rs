@@ -13,7 +13,7 @@ use std::rc::Rc;
 use super::budget::{Budget, MAX_DEPTH, MAX_FILES, MAX_FOLDERS};
 use super::error::Problems;
 use super::locator::Locator;
-use super::sheets;
+use super::sheets::{self, Image, SheetTags};
 use crate::base::error::music::MusicError;
 use crate::sources::files::names::{is_clutter, is_cue_sheet, is_music};
 use crate::sources::item::Item;
@@ -22,6 +22,10 @@ use lanradio_sys::system::files::{is_marked_hidden, is_placeholder};
 
 /// The most songs and subfolders in one folder.
 const MAX_CHILDREN: usize = MAX_FILES + MAX_FOLDERS;
+/// Opening every file would slow down a large collection. So a FLAC file is searched for a cue sheet only if it has at least this size, which
+/// is about ten minutes of a CD, or if its folder has at most [`FEW_CHILDREN`] songs and subfolders.
+const IMAGE_BYTES: u64 = 64 << 20;
+const FEW_CHILDREN: usize = 8;
 
 /// The folders that have been read, by their real paths.
 #[derive(Default)]
@@ -32,6 +36,8 @@ pub(super) struct Folders(HashMap<OsString, Rc<[Child]>>);
 pub(crate) struct Contents {
     /// The same songs that `lanradio send` would find. They may be links to anywhere.
     pub(crate) songs: Vec<Item>,
+    /// What the cue sheets say about the files among them.
+    pub(crate) sheet_tags: HashMap<PathBuf, SheetTags>,
     /// The subfolders, without links to folders.
     pub(crate) folders: Vec<PathBuf>,
     /// The errors of the first cue sheets that cannot be read. Their files are among the songs, undivided.
@@ -45,8 +51,8 @@ struct Child {
 
 enum ChildKind {
     Song,
-    /// A file that a cue sheet divides into these tracks.
-    Image(Box<[Item]>),
+    /// A file that a cue sheet describes.
+    Image(Box<Image>),
     CueSheet,
     Folder,
     /// A link to the folder with this real path.
@@ -108,20 +114,23 @@ impl Contents {
             ancestors: Vec::new(),
             items: Vec::new(),
         };
-        let mut children = examine(folder, listed).map_err(io::Error::other)?;
+        let children = examine(folder, listed).map_err(io::Error::other)?;
         let may_read = |sheet: &Path| {
             shares::canonicalize(sheet).is_ok_and(|real| real.starts_with(top))
                 && !shares::metadata(sheet).is_ok_and(|file| is_placeholder(&file))
         };
-        children.retain(|child| {
-            !matches!(child.kind, ChildKind::CueSheet) || may_read(&folder.join(&child.name))
-        });
         let mut contents = Contents::default();
-        for child in walk.divided(folder, children).map_err(io::Error::other)? {
+        for child in walk
+            .divided(folder, children, may_read)
+            .map_err(io::Error::other)?
+        {
             let path = folder.join(&child.name);
             match child.kind {
                 ChildKind::Song => contents.songs.push(path.into()),
-                ChildKind::Image(tracks) => contents.songs.extend(tracks),
+                ChildKind::Image(image) => {
+                    contents.songs.extend(image.tracks);
+                    contents.sheet_tags.insert(path, image.tags);
+                }
                 ChildKind::Folder => contents.folders.push(path),
                 ChildKind::CueSheet | ChildKind::Link(_) => {}
             }
@@ -150,8 +159,8 @@ impl Walk<'_> {
             let path = folder.join(&child.name);
             match &child.kind {
                 ChildKind::Song => self.push(path.into())?,
-                ChildKind::Image(tracks) => {
-                    for track in tracks {
+                ChildKind::Image(image) => {
+                    for track in &image.tracks {
                         self.push(Item {
                             path: path.clone(),
                             ..track.clone()
@@ -184,44 +193,68 @@ impl Walk<'_> {
             }
             Vec::new()
         });
-        let children: Rc<[Child]> = self.divided(real, examine(real, listed)?)?.into();
+        let children: Rc<[Child]> = self.divided(real, examine(real, listed)?, |_| true)?.into();
         self.folders.0.insert(real.into(), Rc::clone(&children));
         Ok(children)
     }
 
-    /// The children of a folder, with its cue sheets applied to their files.
-    fn divided(&mut self, real: &Path, mut children: Vec<Child>) -> Result<Vec<Child>, MusicError> {
+    /// The children of a folder, with the cue sheets beside or inside its files applied to them, as far as it `may_read` those.
+    fn divided(
+        &mut self,
+        real: &Path,
+        mut children: Vec<Child>,
+        may_read: impl Fn(&Path) -> bool,
+    ) -> Result<Vec<Child>, MusicError> {
         let sheets = children.extract_if(.., |child| matches!(child.kind, ChildKind::CueSheet));
+        let sheets = sheets.filter(|sheet| may_read(&real.join(&sheet.name)));
         let mut images = self.images(real, sheets.collect())?;
-        for child in &mut children {
-            if let (ChildKind::Song, Some(tracks)) = (&child.kind, images.remove(&child.name)) {
-                child.kind = ChildKind::Image(tracks.into());
+        let are_few = children.len() <= FEW_CHILDREN;
+        let may_hold_sheet = |path: &Path| {
+            let is_large = || shares::metadata(path).is_ok_and(|file| file.len() >= IMAGE_BYTES);
+            let is_flac = path
+                .extension()
+                .is_some_and(|extension| extension.eq_ignore_ascii_case("flac"));
+            is_flac && (are_few || is_large()) && may_read(path)
+        };
+        for child in children
+            .iter_mut()
+            .filter(|child| matches!(child.kind, ChildKind::Song))
+        {
+            let path = real.join(&child.name);
+            let mut image = images.remove(&child.name);
+            if image.is_none() && may_hold_sheet(&path) {
+                image = sheets::embedded(&path, self.budget)?;
+            }
+            if let Some(image) = image {
+                child.kind = ChildKind::Image(image.into());
             }
         }
         Ok(children)
     }
 
-    /// The tracks of each file in `folder` that a cue sheet divides. Of several sheets for one file, the first counts.
+    /// The files in `folder` that a cue sheet describes. Of several sheets for one file, the first that divides it counts.
     fn images(
         &mut self,
         folder: &Path,
         sheets: Vec<Child>,
-    ) -> Result<HashMap<OsString, Vec<Item>>, MusicError> {
-        let mut images = HashMap::new();
+    ) -> Result<HashMap<OsString, Image>, MusicError> {
+        let mut images: HashMap<OsString, Image> = HashMap::new();
         for sheet in sheets {
             // A sheet whose audio file has been deleted is common and harmless, so missing files are not reported.
-            let tracks = match sheets::read(&folder.join(sheet.name), self.budget, self.locator) {
-                Ok(album) => album.tracks,
+            let described = match sheets::read(&folder.join(sheet.name), self.budget, self.locator)
+            {
+                Ok(album) => album.images,
                 Err(error) => {
                     self.problems.tolerate(error)?;
                     continue;
                 }
             };
-            for tracks in tracks.chunk_by(|a, b| a.path == b.path) {
-                if let [first, _, ..] = tracks
-                    && let Ok(name) = first.path.strip_prefix(folder)
+            for image in described {
+                let is_better = |known: &Image| known.tracks.len() == 1 && image.tracks.len() > 1;
+                if let Ok(name) = image.tracks[0].path.strip_prefix(folder)
+                    && images.get(name.as_os_str()).is_none_or(is_better)
                 {
-                    images.entry(name.into()).or_insert_with(|| tracks.to_vec());
+                    images.insert(name.into(), image);
                 }
             }
         }

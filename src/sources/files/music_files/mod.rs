@@ -33,6 +33,7 @@ pub(crate) use folders::Contents;
 use folders::Folders;
 use lanradio_sys::shares;
 use locator::{Locator, Resolved};
+pub(crate) use sheets::SheetTags;
 pub(crate) use words::lacks_scheme;
 
 /// The music that the arguments name.
@@ -158,7 +159,7 @@ impl Search {
             Role::CueSheet => match sheets::read(path, budget, locator) {
                 Ok(album) => {
                     self.problems.add_all(album.problems);
-                    for track in album.tracks {
+                    for track in album.images.into_iter().flat_map(|image| image.tracks) {
                         self.push(track)?;
                     }
                 }

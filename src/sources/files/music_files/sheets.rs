@@ -6,19 +6,31 @@ use super::budget::Budget;
 use super::locator::Locator;
 use crate::base::error::music::MusicError;
 use crate::sources::files::cue::{self, Sheet, Track};
+use crate::sources::files::embedded_cue;
 use crate::sources::files::names::is_music;
 use crate::sources::item::{Item, Part};
-use lanradio_sys::shares;
+use lanradio_sys::shares::{self, WatchedFile};
 
 /// A sheet often names the WAV file of the rip, which has since been compressed into one of these.
 const IMAGES: [&str; 10] = [
     "flac", "ape", "wv", "tta", "tak", "wav", "m4a", "mp3", "ogg", "opus",
 ];
 
+/// The names and values of tags, for [`AllTags::named`](lanradio_media::tags::AllTags::named).
+pub(crate) type SheetTags = Vec<(&'static str, String)>;
+
+/// A file that a cue sheet describes.
+pub(super) struct Image {
+    /// It is not empty.
+    pub(super) tracks: Vec<Item>,
+    /// What the sheet says about all of them.
+    pub(super) tags: SheetTags,
+}
+
 /// The result of reading a cue sheet.
 #[derive(Default)]
 pub(super) struct Album {
-    pub(super) tracks: Vec<Item>,
+    pub(super) images: Vec<Image>,
     /// One for each file that was not found.
     pub(super) problems: Vec<MusicError>,
 }
@@ -43,10 +55,7 @@ pub(super) fn read(
                 sheet: path.to_owned(),
                 file: file.name.clone(),
             }),
-            [image] => {
-                let items = file.tracks.iter().map(|track| item(&sheet, track, image));
-                album.tracks.extend(items);
-            }
+            [path] => album.images.push(image(&sheet, &file.tracks, path)),
             _ => album.problems.push(MusicError::Ambiguous {
                 entry: file.name.clone(),
                 candidates,
@@ -54,6 +63,20 @@ pub(super) fn read(
         }
     }
     Ok(album)
+}
+
+/// A FLAC file as the sheet inside it divides it, if there is one.
+pub(super) fn embedded(path: &Path, budget: &mut Budget) -> Result<Option<Image>, MusicError> {
+    let Some(sheet) = WatchedFile::new(path)
+        .open()
+        .ok()
+        .and_then(embedded_cue::read)
+    else {
+        return Ok(None);
+    };
+    let tracks = &sheet.files[0].tracks;
+    budget.spend_entries(tracks.len())?;
+    Ok(Some(image(&sheet, tracks, path)))
 }
 
 /// The files that a `FILE` line may mean: as written, beside the sheet, in another format, or named after the sheet.
@@ -89,6 +112,19 @@ fn candidates(
     let names = names.into_iter().chain(converted);
     let mut found = names.map(|name| locator.follow(folder, &name));
     found.find(|files| !files.is_empty()).unwrap_or_default()
+}
+
+fn image(sheet: &Sheet, tracks: &[Track], path: &Path) -> Image {
+    let mut tags = SheetTags::from_iter(sheet.remarks.clone());
+    tags.extend(sheet.title.clone().map(|title| ("ALBUM", title)));
+    if let [only] = tracks {
+        tags.push(("TRACKNUMBER", only.number.to_string()));
+    }
+    let tracks = tracks
+        .iter()
+        .map(|track| item(sheet, track, path))
+        .collect();
+    Image { tracks, tags }
 }
 
 fn item(sheet: &Sheet, track: &Track, image: &Path) -> Item {
