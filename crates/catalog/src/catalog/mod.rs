@@ -251,6 +251,21 @@ impl Catalog {
         })
     }
 
+    /// Whether the song that an `earlier` catalog had at this location has been deleted from a folder that is still there. An empty folder
+    /// may be the mount point of an unplugged disk.
+    pub fn has_deleted(&self, location: u64, earlier: &Catalog) -> bool {
+        let is_there = |id| {
+            let mut folder_indexes = self.union.folder_indexes.iter();
+            folder_indexes
+                .any(|(index, is_available)| index.id() == id && *is_available && !index.is_empty())
+        };
+        let was_in_folder = |song: Song<'_>| {
+            !song.is_uploaded() && earlier.folder_indexes_of(song.id()).any(is_there)
+        };
+        self.by_location(location).is_none()
+            && earlier.by_location(location).is_some_and(was_in_folder)
+    }
+
     /// Whether an entry repeats the song of a better one that `is_included`.
     fn is_repeat(&self, entry: u32, is_included: impl Fn(u32) -> bool) -> bool {
         self.union.entry(entry).is_duplicate && {

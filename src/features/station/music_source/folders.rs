@@ -1,12 +1,13 @@
 //! Keeps a loop or a fallback in step with the folders that it came from.
 //!
 //! The library watches the disk. Only the differences between two of its states are applied to the queue, so a song that users have removed
-//! does not return, and unplugging a disk deletes nothing.
+//! does not return, and unplugging a disk deletes nothing. A file that changes is left to `review`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::batches::{Addition, Batches, Origin};
+use super::review::plays_to_its_end;
 use crate::features::station::member::Member;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, Intent, Place, Presence, SourceId, Turn};
@@ -26,7 +27,7 @@ pub(super) struct Folders {
     revision: Option<u64>,
     /// The digest of each folder at that revision.
     digests: Vec<Option<u64>>,
-    /// The entries of files that have been deleted or changed.
+    /// The entries of files that have left the folders.
     outdated: Vec<EntryId>,
 }
 
@@ -106,29 +107,27 @@ impl Folders {
         {
             return;
         }
-        let by_location = |source: SourceId| (source.location(), source);
-        let mut known: BTreeMap<u64, SourceId> = self.files().map(by_location).collect();
+        let mut known: BTreeSet<u64> = self.files().map(SourceId::location).collect();
         for ((_, files), current) in self.folders.iter_mut().zip(current) {
             *files = current.unwrap_or_else(|| std::mem::take(files));
         }
         let present: BTreeSet<u64> = self.files().map(SourceId::location).collect();
         let mut entries = self.entries(member.engine.node());
-        let deleted = known.keys().filter(|location| !present.contains(location));
+        let deleted = known.difference(&present);
         self.outdated
             .extend(deleted.filter_map(|location| entries.remove(location)));
         let seen = self
             .listed
             .extract_if(.., |source| present.contains(&source.location()));
-        known.extend(seen.map(by_location));
+        known.extend(seen.map(SourceId::location));
         self.listed.shrink_to_fit();
         batches.push(self.additions(known, &entries, member));
     }
 
-    /// The additions for files that are not `known`, each placed after its predecessor in the folder. A changed file replaces its old
-    /// entry.
+    /// The additions for files that are not `known`, each placed after its predecessor in the folder.
     fn additions(
-        &mut self,
-        mut known: BTreeMap<u64, SourceId>,
+        &self,
+        mut known: BTreeSet<u64>,
         entries: &BTreeMap<u64, EntryId>,
         member: &mut Member,
     ) -> Vec<Addition> {
@@ -142,24 +141,15 @@ impl Folders {
         let catalog = member.site_library.catalog();
         let mut additions = Vec::new();
         let mut previous = None;
-        for source in self.files().collect::<Vec<_>>() {
+        for source in self.files() {
             let location = source.location();
-            let old = known.insert(location, source);
             let entry = entries.get(&location).copied();
-            let place = match (old, entry) {
-                (Some(old), Some(entry)) if old != source => Some(Place::Before(entry)),
-                (None, None)
-                    if self.is_fallback && entries.len() + additions.len() >= MAX_FALLBACK =>
-                {
-                    None
-                }
-                (None, None) => Some(previous.map_or(Place::End, Place::After)),
-                _ => None,
-            };
+            let is_new = known.insert(location) && entry.is_none();
+            let is_full = self.is_fallback && entries.len() + additions.len() >= MAX_FALLBACK;
+            let place = (is_new && !is_full).then(|| previous.map_or(Place::End, Place::After));
             let song = catalog.by_location(location).map(|song| song.id());
             let added = place.zip(song).map(|(place, song)| {
                 let id = EntryId(member.random_id().0);
-                self.outdated.extend(entry);
                 additions.push(Addition {
                     id,
                     place,
@@ -205,14 +195,4 @@ fn files_in(folder: &Path, member: &Member) -> Option<Vec<SourceId>> {
     let songs = library.songs_in(folder).filter(|songs| !songs.is_empty())?;
     let songs = songs.into_iter().filter_map(|song| catalog.song(song));
     Some(songs.map(|song| SourceId(song.source())).collect())
-}
-
-/// Whether a song is on air, and can be removed afterwards without cutting it short.
-fn plays_to_its_end(song: EntryId, node: &Node) -> bool {
-    let queue = node.plan().queue();
-    let is_on_air = node
-        .current_song()
-        .is_some_and(|(on_air, _)| on_air.song() == Some(song));
-    let mut others = queue.playable().chain(queue.playable_fallback());
-    is_on_air && !queue.is_paused() && others.any(|other| other.id != song)
 }

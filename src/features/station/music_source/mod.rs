@@ -8,7 +8,7 @@
 //! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to undo an edit; `wishes`: the rules for guests
 //! * `opening`: opens a request's address before the queue changes
 //! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
-//! * `review`: adopts picks whose owner has gone, and marks picks as missing or available
+//! * `review`: adopts picks whose owner has gone, and keeps songs as the library has them
 //! * `scheduling`: decides which song is encoded next, and how fast
 //! * `encoded`: stores the encoders' packets in the library
 //! * `radio`: connects radios only around their turn
@@ -146,7 +146,8 @@ impl MusicSource {
     /// # Errors
     /// If a worker thread cannot be started.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
-        self.review.advance(member, now);
+        let has_list = self.listing.is_some();
+        self.review.advance(member, has_list, self.encoding, now);
         radio::Outage::follow_wait(&mut self.radio_outage, member, now);
         self.proven_radios
             .extend(self.review.adopted_radios.drain(..));

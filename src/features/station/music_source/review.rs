@@ -1,18 +1,22 @@
-//! Review of the queue against the library. It adopts the picks of owners that are gone, and marks this node's songs as missing or
-//! available.
+//! Review of the queue against the library. It adopts the picks of owners that are gone, and keeps this node's songs as the library has
+//! them: missing or available, changed, or deleted.
 //!
 //! A review runs only after an owner has gone or the library has changed, and checks a part of the queue in each turn.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::batches::{deviation, label_of};
 use super::streams::Stream;
-use crate::features::station::member::{Member, is_available};
+use crate::features::station::member::{Member, is_available, library_song};
+use crate::sources::encoder::Encoding;
 use crate::sources::item::Item;
 use crate::sources::radio::Reach;
-use lanradio_catalog::Catalog;
+use lanradio_catalog::{Catalog, Song};
 use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::site::Saved;
+use lanradio_core::station::Node;
 use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, Term};
@@ -38,6 +42,10 @@ pub(super) struct Review {
     pub(super) adopted_radios: Vec<EntryId>,
     /// This node has marked a song as missing because the library could not supply it.
     has_marked: bool,
+    /// The catalog with which the latest complete review began. It tells a deleted file from one whose folder has left the library.
+    reviewed: Arc<Catalog>,
+    /// The songs whose files have changed or been deleted, until they are off air.
+    outdated: BTreeSet<EntryId>,
     /// When the next review begins.
     due_at: Option<Instant>,
     repetitions: u8,
@@ -50,11 +58,13 @@ struct Cause {
     term: Option<Term>,
     absent: Vec<NodeId>,
     library: u64,
+    is_scanning: bool,
 }
 
 /// A review goes from the cursor to the end of the queue, and then from its start to the cursor.
-#[derive(Clone, Copy)]
 struct Pass {
+    /// The catalog when it began.
+    catalog: Arc<Catalog>,
     after: Option<EntryId>,
     cursor: Option<EntryId>,
     has_wrapped: bool,
@@ -67,6 +77,8 @@ impl Default for Review {
             radios: BTreeMap::new(),
             adopted_radios: Vec::new(),
             has_marked: false,
+            reviewed: Arc::default(),
+            outdated: BTreeSet::new(),
             due_at: None,
             repetitions: 0,
             pause: DoublingDelay::new(REPEAT_PAUSES[0], REPEAT_PAUSES[1]),
@@ -102,24 +114,33 @@ impl Review {
         self.due_at.filter(|_| self.pass.is_none())
     }
 
-    /// Starts or continues a review if one is due. Call this in every turn.
-    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
-        self.schedule_on_change(member, now);
+    /// Starts or continues a review if one is due. Call this in every turn. The node `has_list` if its command has queued files.
+    pub(super) fn advance(
+        &mut self,
+        member: &mut Member,
+        has_list: bool,
+        encoding: Encoding,
+        now: Instant,
+    ) {
+        self.schedule_on_change(member, has_list, now);
         if self.pass.is_none() && self.due_at.take_if(|at| now >= *at).is_some() {
             self.begin(member);
         }
-        if let Some(pass) = self.pass
-            && member.engine.node().has_room_for_updates()
+        if let Some(pass) = self
+            .pass
+            .take_if(|_| member.engine.node().has_room_for_updates())
         {
             self.pass = self.step(pass, member);
         }
+        self.outdated
+            .retain(|song| !update_outdated(*song, encoding, member));
         if self.repetitions > 0 && self.pass.is_none() && self.due_at.is_none() {
             self.repetitions -= 1;
             self.due_at = Some(now + self.pause.advance());
         }
     }
 
-    fn schedule_on_change(&mut self, member: &Member, now: Instant) {
+    fn schedule_on_change(&mut self, member: &Member, has_list: bool, now: Instant) {
         let node = member.engine.node();
         let rank = node.standby_rank();
         let cause = Cause {
@@ -131,6 +152,7 @@ impl Review {
                 .filter(|_| rank.is_some())
                 .collect(),
             library: member.site_library.revision(),
+            is_scanning: member.site_library.is_scanning(),
         };
         if cause == self.cause {
             return;
@@ -138,6 +160,7 @@ impl Review {
         let mut owners = node.plan().queue().pick_owners();
         let is_concerned = !cause.absent.is_empty()
             || self.has_marked
+            || has_list
             || owners.any(|owner| owner == node.config().node);
         let rank = rank.filter(|_| !cause.absent.is_empty()).unwrap_or(0);
         let due_at = now + ADOPTION_DELAY * rank.min(MAX_RANK) as u32;
@@ -148,6 +171,9 @@ impl Review {
         }
         self.due_at = (is_concerned && cause.term.is_some())
             .then(|| self.due_at.map_or(due_at, |at| at.min(due_at)));
+        if self.due_at.is_none() && self.pass.is_none() {
+            self.reviewed = member.site_library.catalog();
+        }
         self.cause = cause;
         self.pause.reset();
     }
@@ -162,6 +188,7 @@ impl Review {
         let first: Vec<SharedEntry> = first.cloned().collect();
         self.check(&first, member);
         self.pass = Some(Pass {
+            catalog: member.site_library.catalog(),
             after: cursor,
             cursor,
             has_wrapped: cursor.is_none(),
@@ -180,7 +207,11 @@ impl Review {
         let entries: Vec<SharedEntry> = entries.take(STEP_ENTRIES).cloned().collect();
         self.check(&entries, member);
         let after = entries.get(STEP_ENTRIES - 1).map(|last| last.id);
-        (after.is_some() || !pass.has_wrapped).then_some(Pass {
+        if after.is_none() && pass.has_wrapped {
+            self.reviewed = pass.catalog;
+            return None;
+        }
+        Some(Pass {
             after,
             has_wrapped: pass.has_wrapped || after.is_none(),
             ..pass
@@ -191,14 +222,26 @@ impl Review {
         let catalog = member.site_library.catalog();
         let me = member.engine.node().config().node;
         for entry in entries {
-            let has_changed = if entry.owner == me {
-                self.mark(entry, &catalog, member)
-            } else {
+            let has_changed = if entry.owner != me {
                 self.adopt(entry, &catalog, member)
+            } else if self.is_outdated(entry, &catalog) {
+                self.outdated.insert(entry.id)
+            } else {
+                self.mark(entry, &catalog, member)
             };
             if has_changed {
                 self.repetitions = REPETITIONS;
             }
+        }
+    }
+
+    /// Whether a song's file has changed, or a pick's has been deleted. A file that the command has named is missing instead, and may return.
+    fn is_outdated(&self, entry: &Entry, catalog: &Catalog) -> bool {
+        let is_deleted = |source: SourceId| catalog.has_deleted(source.location(), &self.reviewed);
+        match library_song(catalog, entry) {
+            // A stored folder index may be older than the entry until its scan ends.
+            Some(song) => !self.cause.is_scanning && has_changed(entry, song),
+            None => entry.is_pick() && entry.source.is_some_and(is_deleted),
         }
     }
 
@@ -237,4 +280,42 @@ impl Review {
         }
         is_wrong
     }
+}
+
+/// Whether a song is on air, and can be changed or removed afterwards without cutting it short. That time never comes if it follows itself.
+pub(super) fn plays_to_its_end(song: EntryId, node: &Node) -> bool {
+    let queue = node.plan().queue();
+    let is_on_air = node
+        .current_song()
+        .is_some_and(|(on_air, _)| on_air.song() == Some(song));
+    let next = queue.next().or_else(|| queue.next_fallback());
+    let mut scheduled = node.plan().scheduled(node.play_position());
+    let follows_itself =
+        next.is_some_and(|(next, _)| next.id == song) && scheduled.all(|other| other.id == song);
+    is_on_air && !queue.is_paused() && !follows_itself
+}
+
+fn has_changed(entry: &Entry, song: Song<'_>) -> bool {
+    song.is_available() && entry.is_outdated_by(SourceId(song.source()), song.frames())
+}
+
+/// Renews or withdraws an outdated song. Returns false if that has to wait.
+fn update_outdated(id: EntryId, encoding: Encoding, member: &mut Member) -> bool {
+    let node = member.engine.node();
+    let entry = node.plan().queue().get(id);
+    let Some(entry) = entry.filter(|entry| entry.owner == node.config().node) else {
+        return true;
+    };
+    if plays_to_its_end(id, node) {
+        return false;
+    }
+    match library_song(&member.site_library.catalog(), entry) {
+        Some(song) if has_changed(entry, song) => {
+            let source = SourceId(song.source()).changed_by(deviation(encoding));
+            member.engine.renew_song(id, source, &label_of(song));
+        }
+        None if entry.is_pick() => member.engine.withdraw_song(id),
+        _ => {}
+    }
+    true
 }

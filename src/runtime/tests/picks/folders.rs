@@ -1,12 +1,16 @@
-//! Tests that a loop and a fallback follow changes to their folders.
+//! Tests that a loop and a fallback follow changes to their folders, and that picks follow changes to their files.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use super::super::site_library::FOLDER;
 use super::super::{Id, World, flags};
 use super::rooms;
+use crate::features::library::request::{Enqueue, When};
 use crate::features::station::participant::Role;
 use crate::sources::song_list::Songs;
+use lanradio_catalog::{Catalog, FolderIndexBuilder, Record};
 use lanradio_wire::command::Change;
 
 /// `send --loop FOLDER` or `send --fallback FOLDER`, two seconds into the first of a, c and x.
@@ -89,4 +93,73 @@ fn removed_songs_stay_away_and_an_absent_disk_deletes_nothing() {
     world.offer(sender, &["a", "b", "c", "x"]);
     world.run(2.0);
     assert_eq!(world.titles(hall), ["a*", "b", "x"]);
+}
+
+/// Two seconds into a loop of these picks, which last four seconds each. The bar leads, and the `owner` is the hall or the bar.
+fn picked(songs: &[&str], owner: usize) -> (World, Id) {
+    let (mut world, hall, bar) = rooms(4);
+    world.pick(bar, &["z"], When::End);
+    let request = Enqueue {
+        repeat: true,
+        ..world.choose(songs, When::Replace)
+    };
+    world.enqueue([hall, bar][owner], request).unwrap();
+    world.run(2.0);
+    (world, hall)
+}
+
+#[test]
+#[ignore = "slow"]
+fn changed_pick_keeps_its_id_and_plays_anew_once_it_is_off_air() {
+    for owner in [0, 1] {
+        let (mut world, hall) = picked(&["a", "b"], owner);
+        let ids = ["a", "b"].map(|song| world.song(hall, song));
+        world.disk.put("a", 6);
+        world.disk.put("b", 3);
+        world.offer(hall, &["a", "b"]);
+        world.run(16.0);
+        let runs = world[hall].runs();
+        let runs = Vec::from_iter(runs.into_iter().filter(|(song, ..)| *song != "z"));
+        assert_eq!(
+            runs[..4],
+            [("a", 0, 200), ("b", 0, 150), ("a", 0, 300), ("b", 0, 150)]
+        );
+        assert_eq!(["a", "b"].map(|song| world.song(hall, song)), ids);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn changed_pick_that_follows_itself_is_renewed_too() {
+    let (mut world, hall) = picked(&["a"], 0);
+    world.disk.put("a", 6);
+    world.offer(hall, &["a"]);
+    world.run(16.0);
+    let runs = world[hall].runs();
+    let runs = Vec::from_iter(runs.into_iter().filter(|(song, ..)| *song != "z"));
+    assert_eq!(runs[..3], [("a", 0, 200), ("a", 0, 300), ("a", 0, 300)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn deleted_picks_leave_once_they_are_off_air() {
+    let (mut world, hall) = picked(&["a", "b", "c"], 0);
+    let catalog = world[hall].member().site_library.catalog();
+    let kept = catalog.by_path("c").unwrap();
+    let mut index = FolderIndexBuilder::new(catalog.folder_indexes_of(kept.id()).next().unwrap());
+    let record = Record {
+        id: kept.id(),
+        source: kept.source(),
+        path: "c".into(),
+        frames: kept.frames(),
+        ..Record::default()
+    };
+    index.push(&record).unwrap();
+    let catalog = Catalog::new(vec![(index.build().into(), true)], &BTreeSet::new());
+    let library = &world[hall].member().site_library;
+    library.set_for_test(Arc::new(catalog), Vec::new());
+    world.run(8.0);
+    assert_eq!(world.titles(hall), ["c*"]);
+    assert!(world[hall].runs().contains(&("a", 0, 200)));
+    assert!(!world[hall].songs().contains(&"b"));
 }

@@ -187,3 +187,19 @@ fn oldest_former_songs_make_room_unless_they_are_wanted() {
     assert_eq!(FormerSongs::from_bytes(&bytes), Some(former));
     assert_eq!(FormerSongs::from_bytes(&bytes[..bytes.len() - 1]), None);
 }
+
+#[test]
+fn song_is_deleted_only_from_a_folder_that_is_still_there() {
+    let earlier = catalog(&["a|A", "b|B"]);
+    let location = earlier.by_path("b").unwrap().id().location();
+    for (index, is_available, expected) in [
+        (on(1, &["a|A"]), true, true),
+        (on(1, &["a|A", "b|B"]), true, false),
+        (on(1, &["a|A"]), false, false),
+        (on(1, &[]), true, false),
+        (on(2, &["a|A"]), true, false),
+    ] {
+        let later = Catalog::new(vec![(index, is_available)], &BTreeSet::new());
+        assert_eq!(later.has_deleted(location, &earlier), expected);
+    }
+}

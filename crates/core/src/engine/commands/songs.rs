@@ -1,7 +1,7 @@
 //! The engine's entry points for this computer's songs and live sound. Each one forwards to the station's node.
 
 use crate::engine::Engine;
-use crate::station::queue::EntryId;
+use crate::station::queue::{EntryId, Label, SourceId};
 use crate::station::supplier::{EncoderEvent, NewSong, Recording};
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
@@ -35,6 +35,11 @@ impl Engine {
     /// Marks a song's file as missing, which ends its encoding, or as present again.
     pub fn set_song_missing(&mut self, song: EntryId, is_missing: bool) {
         self.node.set_song_missing(song, is_missing);
+    }
+
+    /// Gives one of this node's songs the source and the label of its changed file, so that it is encoded afresh.
+    pub fn renew_song(&mut self, song: EntryId, source: SourceId, label: &Label) {
+        self.node.renew_song(song, source, label);
     }
 
     /// Offers to take over a pick whose owner is gone.

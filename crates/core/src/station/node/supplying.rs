@@ -8,7 +8,7 @@ use super::waiting::WhenOffAir;
 use super::{Event, Frames, Node, NodeContext, NodeOutput, SupplyContext};
 use crate::station::flaws::Flaw;
 use crate::station::plan::Plan;
-use crate::station::queue::EntryId;
+use crate::station::queue::{EntryId, Label, SourceId};
 use crate::station::replication::Peers;
 use crate::station::supplier::{
     EncoderEvent, Job, NewSong, Notice, Situation, Supplier, first_frame_to_encode,
@@ -66,6 +66,12 @@ impl Node {
     /// Marks a song's file as missing, which ends its encoding, or as present again.
     pub fn set_song_missing(&mut self, song: EntryId, is_missing: bool) {
         self.ctx.supplier.set_missing(song, is_missing);
+        self.ctx.timers.is_due = true;
+    }
+
+    /// Gives a song the source and the label of its changed file; see [`Supplier::renew`].
+    pub fn renew_song(&mut self, song: EntryId, source: SourceId, label: &Label) {
+        self.ctx.supplier.renew(song, source, label);
         self.ctx.timers.is_due = true;
     }
 

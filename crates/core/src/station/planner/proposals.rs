@@ -111,12 +111,18 @@ impl Planning<'_> {
         {
             *until = self.peers.now + ADOPTION_TIMEOUT; // a long list takes many proposals
         }
+        let mut scheduled = self.plan.scheduled(self.horizon());
+        let is_outdated = known.source != entry.source && scheduled.any(|song| song.id == entry.id);
+        drop(scheduled);
         let (old, new) = (&known.label, &entry.label);
         if (&old.title, &old.artist) != (&new.title, &new.artist) {
             self.plan
                 .timeline
                 .retitle(entry.id, &new.title, &new.artist);
             self.planner.notices.push_back(Notice::Retitled(entry.id));
+        }
+        if is_outdated {
+            self.unschedule(); // the timeline would play the packets of the file as it was
         }
         self.apply(Op::Update(entry));
     }

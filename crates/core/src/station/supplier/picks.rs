@@ -1,11 +1,22 @@
-//! Adoption of the picks of owners that are gone.
+//! Adoption of the picks of owners that are gone, and renewal of songs whose files have changed.
 //!
 //! A pick names its file only by its source, which any node can look up in the site's library. Its owner is therefore replaceable.
 
 use super::Supplier;
 use super::proposing::Situation;
 use super::resuming::adopted;
-use crate::station::queue::{Entry, EntryId, MAX_PROPOSED, SharedEntry};
+use crate::station::queue::{Entry, EntryId, Label, MAX_PROPOSED, Queue, SharedEntry, SourceId};
+
+impl Entry {
+    /// Whether it was made from an earlier state of the file that now has this `source`, and lasts this many `frames`.
+    pub fn is_outdated_by(&self, source: SourceId, frames: u64) -> bool {
+        self.source.is_some_and(|own| {
+            // If only the bits of the encoder settings differ, the length tells whether that is the file's doing.
+            let has_changed = !own.is_same_file(source) || self.label.expected_frames != frames;
+            own.location() == source.location() && own != source && has_changed
+        })
+    }
+}
 
 impl Supplier {
     /// Offers to take over a pick whose owner is gone. The offer is made once. Unless the pick `keeps_packets`, it is encoded afresh.
@@ -16,7 +27,15 @@ impl Supplier {
         self.station.settled = None;
     }
 
-    /// Whether another pick can be adopted or marked as missing without piling up here.
+    /// Gives one of this node's songs the source and the label of its changed file. It keeps its id and its place, and is encoded afresh.
+    pub fn renew(&mut self, id: EntryId, source: SourceId, label: &Label) {
+        self.encodings.mark_used(id);
+        // An encoding that began before the queue shows the new source would carry the old one.
+        self.set_missing(id, true);
+        self.station.renewals.insert(id, (source, label.clipped()));
+    }
+
+    /// Whether another pick can be adopted, renewed or marked as missing without piling up here.
     pub fn has_room_for_updates(&self) -> bool {
         self.station.orphans.len() + self.station.resets.len() < MAX_PROPOSED
     }
@@ -29,6 +48,28 @@ impl Supplier {
     /// Stops encoding further picks, because this node is leaving and another will adopt them.
     pub fn leave_picks(&mut self) {
         self.encodings.leave_picks();
+    }
+
+    /// Up to `room` of the renewed songs that the queue does not show yet.
+    pub(super) fn renewed_songs(&mut self, queue: &Queue, room: usize) -> Vec<SharedEntry> {
+        let mut songs = Vec::new();
+        self.station.renewals.retain(|id, (source, label)| {
+            let is_due =
+                |known: &&SharedEntry| known.owner == self.me && known.source != Some(*source);
+            let Some(known) = queue.get(*id).filter(is_due) else {
+                self.station.resets.remove(id);
+                return false;
+            };
+            let song = Entry {
+                source: Some(*source),
+                label: label.clone(),
+                ..Entry::clone(known)
+            };
+            songs.push(adopted(known, &song, false));
+            true
+        });
+        songs.truncate(room);
+        songs
     }
 
     /// Takes up to `room` of the picks to adopt, and returns them with this node as their owner.

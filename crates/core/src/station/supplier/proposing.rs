@@ -186,6 +186,8 @@ impl Supplier {
         );
         let loans = self.loan_updates(plan).take(MAX_PROPOSED - ops.len());
         ops.extend(loans.map(Op::Update));
+        let renewed = self.renewed_songs(queue, MAX_PROPOSED - ops.len());
+        ops.extend(renewed.into_iter().map(Op::Update));
         let mut done = Vec::new();
         for (id, is_missing) in &self.station.resets {
             match queue
@@ -193,6 +195,7 @@ impl Supplier {
                 .map(|entry| without_packets(entry, *is_missing))
             {
                 _ if ops.len() == MAX_PROPOSED => break,
+                _ if self.station.renewals.contains_key(id) => {}
                 Some(entry) if is_news(&entry) => ops.push(Op::Update(entry)),
                 None if !queue.knows(*id) && self.is_adding() => {}
                 _ => done.push(*id),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::rescuing::Deferred;
 use super::resuming::Resuming;
 use crate::station::plan::Plan;
-use crate::station::queue::{EntryId, Place, SharedEntry, Stamp};
+use crate::station::queue::{EntryId, Label, Place, SharedEntry, SourceId, Stamp};
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId};
 
@@ -22,6 +22,8 @@ pub(super) struct StationState {
     pub(super) orphans: VecDeque<(EntryId, bool)>,
     /// The entries to mark as having no packets, each with whether its file is missing.
     pub(super) resets: BTreeMap<EntryId, bool>,
+    /// The entries whose files have changed, each with its new source and label, until the queue shows those.
+    pub(super) renewals: BTreeMap<EntryId, (SourceId, Label)>,
     /// This node's version of each entry of another owner whose packets it supplies from its disk.
     pub(super) loans: BTreeMap<EntryId, SharedEntry>,
     /// This node has made a loan in the station.
@@ -44,6 +46,7 @@ impl StationState {
             deferred: None,
             orphans: VecDeque::new(),
             resets: BTreeMap::new(),
+            renewals: BTreeMap::new(),
             loans: BTreeMap::new(),
             has_lent: false,
             played: BTreeSet::new(),
