@@ -13,7 +13,7 @@ use crate::features::station::music_source::MAX_FALLBACK;
 use crate::sources::encoder::is_stdin;
 use crate::sources::files::{mirror, music_files};
 use crate::sources::item::Item;
-use lanradio_core::station::random::Random;
+use crate::sources::shuffle::shuffled;
 use lanradio_sys::random;
 use lanradio_sys::shares::{self, Unresponsive};
 
@@ -140,7 +140,7 @@ pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec
     for text in &music.warnings {
         console.warn(text);
     }
-    let mut files = shuffled_if(args.shuffle, music.files)?;
+    let mut files = shuffled_if(args.shuffle, music.files, true)?;
     // Check now, because a missing fallback would otherwise go unnoticed until it is needed.
     let may_exist = |item: &Item| {
         shares::metadata(&item.path)
@@ -163,9 +163,9 @@ pub(super) fn fallback(args: &SendArgs, console: &mut dyn Console) -> Result<Vec
     Ok(files)
 }
 
-fn shuffled_if(shuffles: bool, mut items: Vec<Item>) -> Result<Vec<Item>, AppError> {
+fn shuffled_if(shuffles: bool, items: Vec<Item>, is_looped: bool) -> Result<Vec<Item>, AppError> {
     if shuffles {
-        Random::new(random::node_id()?).shuffle(&mut items);
+        return Ok(shuffled(items, is_looped, random::node_id()?));
     }
     Ok(items)
 }
@@ -180,7 +180,7 @@ pub(super) fn to_send(
             console.warn(&format!("{error}. {PLAYS_LATER}"));
             Ok((Vec::new(), args.files.clone()))
         }
-        items => Ok((shuffled_if(args.shuffle, items?)?, Vec::new())),
+        items => Ok((shuffled_if(args.shuffle, items?, args.r#loop)?, Vec::new())),
     }
 }
 

@@ -29,6 +29,10 @@ pub struct Item {
     pub mirrors: Box<[String]>,
     /// True if it is played next to other songs of its album, in the album's order.
     pub is_in_album: bool,
+    /// True if a neighbour may be from its album. That is enough for an album gain in its tags, which the library does not list.
+    pub may_be_in_album: bool,
+    /// The gain at which the preceding track of its album ends, in hundredths of a dB.
+    pub opening_gain_cdb: Option<i16>,
     /// True if it came from another computer, and is in a temporary file.
     pub is_upload: bool,
     /// True if its file is not offered to the library, as with `lanradio add`.

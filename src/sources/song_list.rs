@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, SendError, Sender, bounded};
 
-use super::album::AlbumPlace;
+use super::album::place_of_listed;
 use super::encoder::{is_stdin, label_of, name, open_whole, stem};
 use super::item::Item;
+use super::shuffle::shuffled;
 use crate::base::address::address_of;
 use crate::base::error::AppError;
 use crate::sources::files::music_files;
 use crate::sources::files::origin::Origins;
 use lanradio_core::station::queue::{EntryId, Label, SourceId};
-use lanradio_core::station::random::Random;
 use lanradio_media::SAMPLE_RATE;
 use lanradio_media::source::Source;
 use lanradio_media::track_encoder::frames_of;
@@ -127,7 +127,7 @@ fn scan(songs: Songs, to: &Sender<Found>) -> Result<(), SendError<()>> {
     }
     let mut files = await_music(&songs.awaited, to)?;
     if songs.is_shuffled {
-        Random::new(random::seed().unwrap_or_default()).shuffle(&mut files);
+        files = shuffled(files, songs.is_looped, random::seed().unwrap_or_default());
     }
     scanner.scan_all(files, 0..0, to)
 }
@@ -167,34 +167,40 @@ impl Scanner {
         to: &Sender<Found>,
     ) -> Result<(), SendError<()>> {
         // A song of an album waits for the next file, which shows whether the album continues.
-        let mut waiting: Option<(Song, AlbumPlace)> = None;
+        let mut waiting: Option<Song> = None;
         for (at, item) in files.into_iter().enumerate() {
-            let (mut found, place) = self.scan(item, fallback.contains(&at));
-            if let Some((mut previous, previous_place)) = waiting.take() {
-                if let (Found::Song(song), Some(place)) = (&mut found, &place)
-                    && previous_place.precedes(place)
+            let mut found = self.scan(item, fallback.contains(&at));
+            if let Some(mut previous) = waiting.take() {
+                if let Found::Song(song) = &mut found
+                    && previous.label.precedes(&song.label)
                 {
                     previous.item.is_in_album = true;
                     song.item.is_in_album = true;
                 }
                 send(to, Found::Song(previous))?;
             }
-            match (found, place.filter(|_| !self.is_shuffled)) {
-                (Found::Song(song), Some(place)) => waiting = Some((song, place)),
-                (found, _) => send(to, found)?,
+            match found {
+                Found::Song(song)
+                    if !song.label.album.is_empty()
+                        && song.item.part.is_none()
+                        && !self.is_shuffled =>
+                {
+                    waiting = Some(song)
+                }
+                found => send(to, found)?,
             }
         }
-        waiting.map_or(Ok(()), |(song, _)| send(to, Found::Song(song)))
+        waiting.map_or(Ok(()), |song| send(to, Found::Song(song)))
     }
 
-    fn scan(&mut self, mut item: Item, is_fallback: bool) -> (Found, Option<AlbumPlace>) {
+    fn scan(&mut self, mut item: Item, is_fallback: bool) -> Found {
         // The library finds a song by its fingerprint, unless it is an upload.
         item.is_unlisted = self.origins.is_none() && !item.is_upload;
         let shown: &Path = self.name.as_deref().unwrap_or(&item.path);
         let id = match random::track_id().map(EntryId) {
-            Ok(id) if is_stdin(&item.path) => return (Found::Pipe(id), None),
+            Ok(id) if is_stdin(&item.path) => return Found::Pipe(id),
             Ok(id) => id,
-            Err(error) => return (Found::Nothing(format!("{}: {error}", name(shown))), None),
+            Err(error) => return Found::Nothing(format!("{}: {error}", name(shown))),
         };
         let listed_as = |otherwise: String| {
             let artist = item.artist.as_deref().unwrap_or_default();
@@ -202,7 +208,6 @@ impl Scanner {
         };
         let mut source = None;
         let mut missing = None;
-        let mut place = None;
         let label = if address_of(&item.path).is_some() {
             // A radio that plays once counts as played when its sender is gone, so recognising it would keep it from returning.
             let origins = self
@@ -224,10 +229,8 @@ impl Scanner {
                 Ok(opened) => {
                     self.last_opened = Some(item.path.clone());
                     source = self.origins.as_mut().and_then(|origins| origins.of(&item));
-                    // The tracks of a cue sheet share a gain wherever they are in the list.
-                    place = AlbumPlace::of(&item.path, opened.all_tags())
-                        .filter(|_| item.part.is_none());
                     Label {
+                        album_place: place_of_listed(&item, &opened),
                         expected_frames: frames_of(samples_of(&item, &opened).unwrap_or(0)),
                         ..label_of(&item, shown, &opened)
                     }
@@ -240,18 +243,17 @@ impl Scanner {
                     missing = Some(Missing { why, location });
                     listed_as(stem(&item.path))
                 }
-                Err(why) => return (Found::Nothing(why), None),
+                Err(why) => return Found::Nothing(why),
             }
         };
-        let song = Song {
+        Found::Song(Song {
             id,
             item,
             source,
             label,
             is_fallback,
             missing,
-        };
-        (Found::Song(song), place)
+        })
     }
 }
 

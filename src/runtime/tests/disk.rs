@@ -18,7 +18,7 @@ use crate::sources::item::Item;
 use crate::sources::song_list::{Found, Song, Songs};
 use crate::sources::voice::Voice;
 use crate::sources::workers::Workers;
-use lanradio_core::station::queue::{EntryId, Label, SourceId};
+use lanradio_core::station::queue::{EntryId, Gains, Label, SourceId};
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
@@ -63,6 +63,7 @@ struct State {
 
 #[derive(Default)]
 struct Files {
+    own_gains_cdb: BTreeMap<String, i16>,
     /// The title of each song, and its length in frames.
     songs: BTreeMap<PathBuf, (String, u64)>,
     is_away: bool,
@@ -105,10 +106,20 @@ struct FakeEncoder {
     reading: Option<(String, u64, u64)>,
     file: PathBuf,
     has_open_track: bool,
+    gains: Option<Gains>,
     encoding: Encoding,
 }
 
 impl Disk {
+    /// Makes the encoders report a song's gain, which is this when it plays alone, and 0 in its album.
+    pub(super) fn set_own_gain(&self, song: &str, gain_cdb: i16) {
+        self.0
+            .borrow_mut()
+            .files
+            .own_gains_cdb
+            .insert(song.into(), gain_cdb);
+    }
+
     pub(super) fn put(&self, name: &str, seconds: u64) {
         self.put_at(name.as_ref(), name, Some(seconds));
     }
@@ -245,6 +256,7 @@ impl Workers for Disk {
             reading: None,
             file: PathBuf::new(),
             has_open_track: false,
+            gains: None,
             encoding,
         };
         encoder.open(track, &item, &mut state.files);
@@ -305,6 +317,14 @@ impl FakeEncoder {
         };
         self.close();
         self.file = file.into();
+        self.gains = files.own_gains_cdb.get(&title).map(|own_cdb| {
+            let last_cdb = if item.is_in_album { 0 } else { *own_cdb };
+            let first_cdb = item.opening_gain_cdb.unwrap_or(last_cdb);
+            Gains {
+                first_cdb,
+                last_cdb,
+            }
+        });
         files.encoded.entry(title.clone()).or_default().0 = self.encoding;
         let (first, frames) = match address_of(file) {
             Some(_) => (files.broadcast.saturating_sub(BURST), ENDLESS),
@@ -369,7 +389,11 @@ impl FakeEncoder {
                     files.encoded.get_mut(&song).unwrap().1 += 1;
                     self.reading = Some((song, number + 1, frames));
                 }
-                Some(_) => self.waiting.push_back(Encoded::Read),
+                Some(_) => {
+                    let levelled = self.gains.map(|gains| Encoded::Levelled(gains, None));
+                    self.waiting
+                        .extend(levelled.into_iter().chain([Encoded::Read]));
+                }
                 None => match self.next.try_recv() {
                     Ok(Next::File(track, item)) => self.open(track, &item, files),
                     Ok(Next::Lap(..) | Next::End) => {

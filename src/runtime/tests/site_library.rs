@@ -32,21 +32,34 @@ impl World {
 
     /// Like [`World::offer`], with this album title.
     pub(super) fn offer_album(&mut self, node: Id, files: &[impl AsRef<str>], album: &str) {
+        self.offer_tagged(node, files, |record| {
+            record.album = album.into();
+            record.album_artist = "Band".into();
+        });
+    }
+
+    /// Like [`World::offer`], with numbered tracks whose other tags come from `tag`.
+    pub(super) fn offer_tagged(
+        &mut self,
+        node: Id,
+        files: &[impl AsRef<str>],
+        tag: impl Fn(&mut Record),
+    ) {
         let mut index = FolderIndexBuilder::new(FolderIndexId(self.random.bits()));
         for (file, track) in files.iter().map(AsRef::as_ref).zip(1..) {
             let (source, frames) = self.scan(file);
             self.disk
                 .put_at(&Path::new("library").join(file), file, Some(frames / 50));
-            let record = Record {
+            let mut record = Record {
                 id: SongId(source.location()),
                 source: source.0,
                 path: file.into(),
                 title: file.into(),
-                album: album.into(),
                 track: u16::try_from(track).ok(),
                 frames,
                 ..Record::default()
             };
+            tag(&mut record);
             index.push(&record).unwrap();
         }
         self.offers.indexes.retain(|(other, ..)| *other != node);

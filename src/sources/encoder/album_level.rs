@@ -1,7 +1,7 @@
 //! The survey of an album whose tags state no album gain.
 //!
 //! The result depends on the album, and not on which of its tracks are queued. Tracks therefore meet without a step whenever and wherever
-//! they were encoded. An album of files consists of the files in a song's folder, or in the folders of all discs, that have its album tag.
+//! they were encoded. An album of files consists of the files in a song's folder, or in the folders of all discs, that were mastered with it.
 
 use std::fs;
 use std::io;
@@ -34,20 +34,16 @@ pub(crate) fn sample<T>(tracks: &[T], count: usize) -> impl ExactSizeIterator<It
     (0..count).map(move |n| &tracks[n * (tracks.len() - 1) / (count - 1).max(1)])
 }
 
-/// Measures the album of the song in `file`, whose tags name this `album`. `None` if the song is not among the music of its folder.
+/// Measures the album of the song in `file`. `open` opens a file if it is on that album. `None` if the song is not among the music of its folder.
 pub(super) fn survey_folder(
     file: &Path,
-    album: Option<&str>,
     max_tracks: usize,
     open: impl Fn(&Path) -> Option<Source>,
 ) -> Option<Survey> {
     let file = std::path::absolute(file).ok()?;
     let files = shares::run(&file, music_beside).ok()?;
     let own = files.iter().position(|other| *other == file)?;
-    let track = |file: &PathBuf| {
-        let source = open(file)?;
-        (source.all_tags().album.as_deref() == album).then_some(source)
-    };
+    let track = |file: &PathBuf| open(file);
     let survey = |files: &[PathBuf]| -> Vec<(Survey, u64)> {
         let chosen = sample(files, max_tracks);
         let count = chosen.len() as u32;
@@ -107,8 +103,8 @@ mod tests {
     use crate::sources::encoder::Encoding;
     use crate::sources::item::Item;
 
-    /// Writes a mono WAV with an album tag and one second of a tone.
-    fn write(file: &Path, album: &str, db: f32) {
+    /// Writes a mono WAV with the tags of a numbered track and one second of a tone.
+    fn write(file: &Path, artist: &str, db: f32) {
         let chunk = |name: &[u8], content: &[u8]| {
             [name, &(content.len() as u32).to_le_bytes(), content].concat()
         };
@@ -120,7 +116,13 @@ mod tests {
             chunk(b"fmt ", b"\x01\0\x01\0\x80\xBB\0\0\0\x77\x01\0\x02\0\x10\0"),
             chunk(
                 b"LIST",
-                &[b"INFO", &chunk(b"IPRD", album.as_bytes())[..]].concat(),
+                &[
+                    b"INFO".to_vec(),
+                    chunk(b"IPRD", b"Unknown Album "),
+                    chunk(b"IART", artist.as_bytes()),
+                    chunk(b"IPRT", b"01"),
+                ]
+                .concat(),
             ),
             chunk(b"data", &samples),
         ];
@@ -145,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn tracks_keep_their_relative_levels_across_discs_and_among_other_albums() {
+    fn tracks_keep_their_relative_levels_across_discs_and_among_other_artists() {
         let folder = Scratch::new("album-level");
         let mut tracks = vec![
             ("discs/CD1/1.wav".to_owned(), "Live", -36.0, -48.0),

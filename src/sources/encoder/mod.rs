@@ -21,9 +21,10 @@ use crossbeam_channel::{Receiver, SendError, Sender, TryRecvError, bounded};
 use serde::{Deserialize, Serialize};
 
 use crate::base::address::{address_of, shown};
+use crate::sources::album::centi_db;
 use crate::sources::files::names::text_of;
 use crate::sources::item::{Item, Located};
-use lanradio_core::station::queue::Label;
+use lanradio_core::station::queue::{Gains, Label};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_media::picture::Picture;
 use lanradio_media::source::Source;
@@ -97,6 +98,8 @@ pub enum Encoded {
     Apart([TrackId; 2], Apart),
     /// The frames that join this track, the last of a loop, to the first.
     Lap([TrackId; 2], Apart),
+    /// The current track has these gains, and its file has this album gain tag, in hundredths of a dB.
+    Levelled(Gains, Option<i16>),
     /// The file has been read to its end, and the encoder waits for [`Next`].
     Read,
     /// The track has no more frames.
@@ -138,6 +141,8 @@ pub struct Encoder {
     next: Sender<Next>,
     /// The message that [`Encoder::poll_opened`] has looked at.
     peeked: Option<Encoded>,
+    /// The content of the latest [`Encoded::Levelled`], until it is taken.
+    pub(crate) levelled: Option<(Gains, Option<i16>)>,
 }
 
 impl Encoder {
@@ -168,6 +173,7 @@ impl Encoder {
             encoded,
             next,
             peeked: None,
+            levelled: None,
         }
     }
 
@@ -178,9 +184,14 @@ impl Encoder {
 
     /// Takes the next message, if there is one.
     pub(crate) fn try_recv(&mut self) -> Result<Encoded, TryRecvError> {
-        self.peeked
+        let encoded = self
+            .peeked
             .take()
-            .map_or_else(|| self.encoded.try_recv(), Ok)
+            .map_or_else(|| self.encoded.try_recv(), Ok)?;
+        if let Encoded::Levelled(gains, tagged_cdb) = encoded {
+            self.levelled = Some((gains, tagged_cdb));
+        }
+        Ok(encoded)
     }
 
     /// Whether a new encoder has opened its address, or why it cannot; `None` while it is trying. This consumes no sound.
@@ -286,6 +297,7 @@ struct Track {
     album: String,
     artwork: Option<Picture>,
     file: Option<WatchedFile>,
+    first_gain_cdb: Option<i16>,
     /// The number of packets sent so far.
     frames: u64,
 }
@@ -302,6 +314,7 @@ impl Track {
             album: listed_album.unwrap_or_else(|| label.album.into()),
             artwork: opening::artwork_of(item, &opened.source),
             file: opened.file.clone(),
+            first_gain_cdb: opened.source.gain_db().map(centi_db),
             frames: 0,
         }
     }
@@ -339,7 +352,19 @@ impl Sound {
     /// Encodes all frames that do not depend on what follows this file.
     fn encode(&mut self, to: &Sender<Encoded>) -> Result<(), SendError<Encoded>> {
         while self.send(TrackEncoder::next_full_packet, to)? {}
-        Ok(())
+        let source = self.encoder.source();
+        let last_cdb = source.gain_db().map(centi_db);
+        let Some((first_cdb, last_cdb)) = self.track.first_gain_cdb.zip(last_cdb) else {
+            return Ok(());
+        };
+        let tagged_cdb = source.album_gain_db().map(centi_db);
+        to.send(Encoded::Levelled(
+            Gains {
+                first_cdb,
+                last_cdb,
+            },
+            tagged_cdb,
+        ))
     }
 
     /// Ends the last track of a loop, and joins it to the `first` track, whose audio is `source`.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::{Encoding, album_level, is_stdin};
+use crate::sources::album::place_of_file;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
 use crate::sources::files::artwork;
 use crate::sources::item::{Item, Located, Part};
@@ -76,19 +77,27 @@ impl Encoding {
 
 /// Normalises the `source` of a queued item. `survey` measures its file, which holds a whole album if the item `is_part` of it.
 fn level(source: &mut Source, item: &Item, is_part: bool, survey: impl FnOnce() -> Option<Survey>) {
+    let is_in_album = item.is_in_album || item.may_be_in_album && source.album_gain_db().is_some();
     let album = source.all_tags().album.clone();
+    let place = place_of_file(&item.path, source);
     let max_tracks = album_level::max_tracks(source);
+    let open_track = |file: &Path| {
+        let track = open(file, Trust::Named).ok()?;
+        // A song without evidence of its own is in an album because of a cue sheet.
+        let is_related =
+            place.is_mastered_with(place_of_file(file, &track)) || !place.is_mastered_with(place);
+        (track.all_tags().album == album && is_related).then_some(track)
+    };
     let survey_album = || match &item.lookup {
-        _ if !item.is_in_album || item.is_upload => None,
+        _ if !is_in_album || item.is_upload => None,
         Some(_) if is_part => None,
         Some(lookup) => lookup.0.survey_album(max_tracks),
-        None => album_level::survey_folder(&item.path, album.as_deref(), max_tracks, |file| {
-            open(file, Trust::Named).ok()
-        }),
+        None => album_level::survey_folder(&item.path, max_tracks, open_track),
     };
-    source.even_out_by(item.is_in_album || is_part, || {
-        survey_album().or_else(survey)
-    });
+    source.even_out_by(is_in_album || is_part, || survey_album().or_else(survey));
+    if let Some(gain_cdb) = item.opening_gain_cdb.filter(|_| item.first_frame == 0) {
+        source.begin_at_gain(f64::from(gain_cdb) / 100.0);
+    }
 }
 
 /// Whether an item can be played now, here or from another computer.

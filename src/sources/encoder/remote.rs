@@ -55,6 +55,8 @@ pub(super) struct Song {
     pub(super) file: SongId,
     pub(super) first_frame: u64,
     pub(super) is_in_album: bool,
+    pub(super) may_be_in_album: bool,
+    pub(super) opening_gain_cdb: Option<i16>,
 }
 
 /// Has `host` encode its `file` of an item, and then the songs that follow.
@@ -183,6 +185,8 @@ impl Song {
             file,
             first_frame: item.first_frame,
             is_in_album: item.is_in_album,
+            may_be_in_album: item.may_be_in_album,
+            opening_gain_cdb: item.opening_gain_cdb,
         }
     }
 }

@@ -89,7 +89,8 @@ impl StoredSong {
     /// The file's contents.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut file = Vec::new();
-        let description = (self.encoding, &self.packets, self.packets.first);
+        let Packets { first, gains, .. } = self.packets;
+        let description = (self.encoding, &self.packets, first, gains);
         sections::push_value(&mut file, &description);
         for list in self.joints.iter().chain([&self.audio]) {
             sections::push(&mut file, &list.0);
@@ -102,8 +103,10 @@ impl StoredSong {
     pub fn parse(mut file: &[u8]) -> Option<StoredSong> {
         let ((encoding, mut packets), rest): ((TrackId, Packets), _) =
             postcard::take_from_bytes(sections::take(&mut file)?).ok()?;
-        // The files of earlier releases have no first frame.
-        packets.first = postcard::from_bytes(rest).unwrap_or(0);
+        // The files of earlier releases have no gains, or no first frame either.
+        let (first, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        packets.first = first;
+        packets.gains = postcard::from_bytes(rest).unwrap_or(None);
         packets
             .finished
             .filter(|finished| packets.first < finished.frames && finished.frames <= MAX_FRAMES)?;
@@ -133,7 +136,7 @@ fn rebase(encoding: TrackId, packets: &Packets, entry: &Entry) -> (TrackId, Pack
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::station::queue::{EntryId, Label, ListId, Turn};
+    use crate::station::queue::{EntryId, Gains, Label, ListId, Turn};
     use lanradio_wire::NodeId;
 
     /// Song `number` of a list, which continues the one before it.
@@ -179,10 +182,14 @@ mod tests {
     }
 
     #[test]
-    fn first_frame_is_stored_and_is_0_in_a_file_without_one() {
+    fn first_frame_and_gains_are_stored_and_a_file_may_lack_them() {
         let whole = StoredSong::of(&entry(1, 5)).unwrap();
         let mut partial = whole.clone();
         partial.packets.first = 1;
+        partial.packets.gains = Some(Gains {
+            first_cdb: 1_200,
+            last_cdb: -300,
+        });
         assert_eq!(StoredSong::parse(&partial.to_bytes()), Some(partial));
 
         let mut file = Vec::new();

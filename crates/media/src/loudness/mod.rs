@@ -68,17 +68,31 @@ impl Leveller {
     }
 
     /// Continues from the leveller of the preceding source, so that the gain has no step. A stream that has reconnected keeps its
-    /// measurement, and an album keeps its gain. An album is recognised by its loudness, unless the tags show that it `is_same_album`.
-    pub(crate) fn follow(&mut self, before: Leveller, is_same_album: bool) {
+    /// measurement, and an album, which is recognised by its loudness, keeps its gain.
+    pub(crate) fn follow(&mut self, before: Leveller) {
         self.limiter = before.limiter;
         match (&mut self.control, before.control) {
             (Control::Stream(stream), Control::Stream(earlier)) => *stream = earlier,
-            (Control::Album(album), Control::Album(earlier))
-                if is_same_album || album.lufs() == earlier.lufs() =>
-            {
+            (Control::Album(album), Control::Album(earlier)) if album.lufs() == earlier.lufs() => {
                 *album = earlier
             }
             _ => {}
+        }
+    }
+
+    /// The present gain of a song in dB. A stream has none that the next song could continue.
+    pub(crate) fn gain_db(&self) -> Option<f64> {
+        let (Control::Song(song) | Control::Album(song)) = &self.control else {
+            return None;
+        };
+        Some(20.0 * f64::from(song.gain()).log10())
+    }
+
+    /// Makes a song begin at this gain, and glide to its own.
+    pub(crate) fn begin_at(&mut self, gain_db: f64) {
+        if let Control::Song(song) | Control::Album(song) = &mut self.control {
+            song.begin_at(gain_db);
+            self.limiter = Limiter::new(CEILING, song.gain());
         }
     }
 

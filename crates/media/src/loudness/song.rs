@@ -1,7 +1,7 @@
 //! The gain of a song or an album, which is known in advance.
 //!
 //! A survey misses peaks, and tags can be wrong. The limiter takes single peaks, and the gain stays. If the limiter stays busy, it would
-//! flatten the music, so the gain is lowered for good.
+//! flatten the music, so the gain is lowered for good. A track may begin at the gain of the one before it, and then glides to its own.
 
 use std::collections::VecDeque;
 
@@ -17,6 +17,8 @@ const BUSY_SLOTS: usize = 6;
 const TOLERANCE: f32 = 1.122;
 /// The rate at which the gain is lowered, in dB a second.
 const FALL_DB: f64 = 6.0;
+/// The rate at which a track leaves the gain of the one before it, in dB a second.
+const GLIDE_DB: f64 = 0.5;
 
 /// The gain of a song.
 pub(super) struct SongGain {
@@ -26,6 +28,8 @@ pub(super) struct SongGain {
     /// The peak and the number of values of the current slot.
     slot: (f32, usize),
     gain: f32,
+    /// What remains of the difference from the preceding track's gain.
+    offset_db: f64,
 }
 
 impl SongGain {
@@ -35,12 +39,23 @@ impl SongGain {
             peaks: VecDeque::new(),
             slot: (0.0, 0),
             gain: level.gain(),
+            offset_db: 0.0,
         }
     }
 
     /// The loudness that the gain was chosen for.
     pub(super) fn lufs(&self) -> Option<f64> {
         self.level.lufs
+    }
+
+    /// The present factor.
+    pub(super) fn gain(&self) -> f32 {
+        self.gain * factor(self.offset_db)
+    }
+
+    /// Begins at this gain.
+    pub(super) fn begin_at(&mut self, gain_db: f64) {
+        self.offset_db = gain_db - 20.0 * f64::from(self.gain).log10();
     }
 
     /// Watches the next samples, and returns the factor for them.
@@ -51,11 +66,15 @@ impl SongGain {
             self.end_slot();
         }
         let wanted = self.level.gain();
+        let seconds = samples.len() as f64 / f64::from(2 * SAMPLE_RATE);
         if self.gain > wanted {
-            let seconds = samples.len() as f64 / f64::from(2 * SAMPLE_RATE);
             self.gain = wanted.max(self.gain * factor(-FALL_DB * seconds));
         }
-        self.gain
+        // The gain of a quiet track must not keep the limiter busy for a whole glide.
+        let is_limited = self.offset_db > 0.0 && self.slot.0 * self.gain() > TOLERANCE * CEILING;
+        let most_db = seconds * if is_limited { FALL_DB } else { GLIDE_DB };
+        self.offset_db -= self.offset_db.clamp(-most_db, most_db);
+        self.gain()
     }
 
     fn end_slot(&mut self) {

@@ -152,10 +152,32 @@ fn quiet_song_keeps_the_gain_that_the_peak_of_its_album_has_forced() {
         let mut first = Leveller::song(level(-24.0, 1.0), is_album);
         levelled(&mut first, &[tone(0.1, 0.0)]);
         let mut second = Leveller::song(level(-24.0, 0.1), is_album);
-        second.follow(first, false);
+        second.follow(first);
         let db = peak_db(&levelled(&mut second, &[tone(1.0, -20.0)]), 0.5, 1.0);
         assert!((db - expected).abs() < 0.1, "{db}");
     }
+}
+
+#[test]
+fn track_begins_at_the_gain_of_the_one_before_and_glides_to_its_own() {
+    for gain_db in [3.0, -3.0] {
+        let mut track = Leveller::song(level(-18.0, 0.1), true);
+        track.begin_at(gain_db);
+        assert!((track.gain_db().unwrap() - gain_db).abs() < 0.001);
+        let heard = levelled(&mut track, &[tone(7.0, -20.0)]);
+        for (at, share) in [(0.0, 1.0), (3.0, 0.5), (6.5, 0.0)] {
+            let db = peak_db(&heard, at, at + 0.01) + 20.0;
+            assert!((db - share * gain_db).abs() < 0.1, "{db} at {at}");
+        }
+    }
+}
+
+#[test]
+fn gain_of_a_quiet_track_falls_quickly_when_the_next_one_is_loud() {
+    let mut track = Leveller::song(level(-8.0, 0.5), true);
+    track.begin_at(18.0);
+    levelled(&mut track, &[tone(3.0, -6.0)]);
+    assert!(track.gain_db().unwrap() < 4.0);
 }
 
 #[test]
@@ -200,7 +222,7 @@ fn neither_a_click_nor_dead_air_changes_the_gain_of_a_microphone() {
 fn stream_that_reconnects_in_a_quiet_passage_keeps_its_gain() {
     let (mut first, mut second) = (Leveller::stream(), Leveller::stream());
     levelled(&mut first, &[tone(20.0, -10.0)]);
-    second.follow(first, false);
+    second.follow(first);
     assert!(peak_db(&levelled(&mut second, &[tone(3.0, -30.0)]), 0.0, 3.0) < -37.0);
 }
 

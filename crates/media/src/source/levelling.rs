@@ -2,7 +2,7 @@
 
 use super::{Source, Survey};
 use crate::loudness::Leveller;
-use crate::loudness::level::Level;
+use crate::loudness::level::{Level, TARGET_LUFS};
 
 /// A survey that is this close to a tag, in LU, confirms it.
 const AGREEMENT_LU: f64 = 1.0;
@@ -27,6 +27,23 @@ impl Source {
         } else {
             self.level_track(survey)
         }
+    }
+
+    /// Makes a levelled song begin at the gain at which the preceding track of its album ends, and glide to its own.
+    pub fn begin_at_gain(&mut self, gain_db: f64) {
+        if let Some(leveller) = &mut self.leveller {
+            leveller.begin_at(gain_db);
+        }
+    }
+
+    /// The present gain in dB, if the source is levelled as a song.
+    pub fn gain_db(&self) -> Option<f64> {
+        self.leveller.as_ref()?.gain_db()
+    }
+
+    /// The album gain in its tags, in dB.
+    pub fn album_gain_db(&self) -> Option<f64> {
+        Some(TARGET_LUFS - self.tags.gains.album().lufs?)
     }
 
     fn level_track(&mut self, survey: impl FnOnce() -> Option<Survey>) {
@@ -74,18 +91,8 @@ impl Source {
 
     /// Takes over the gain of the source `before` this one, as far as that avoids a step.
     pub(super) fn follow_level(&mut self, before: &mut Source) {
-        let (own, earlier) = (&self.tags, &before.tags);
-        let is_in_order = match (earlier.track, own.track) {
-            (Some(_), Some(_)) => (earlier.disc, earlier.track) < (own.disc, own.track),
-            _ => own.names.artist.is_some() && own.names.artist == earlier.names.artist,
-        };
-        // The surveys of one album differ if its files are scattered, or if some of them were away.
-        let is_same_album = is_in_order
-            && own.gains.album().lufs.is_none()
-            && own.album.is_some()
-            && (&own.album, &own.album_artist) == (&earlier.album, &earlier.album_artist);
         if let (Some(leveller), Some(before)) = (&mut self.leveller, before.leveller.take()) {
-            leveller.follow(*before, is_same_album);
+            leveller.follow(*before);
         }
     }
 

@@ -133,6 +133,11 @@ impl TrackEncoder {
         self.encode()
     }
 
+    /// The source that is being encoded.
+    pub fn source(&self) -> &Source {
+        &self.source
+    }
+
     /// Continues with `next` where this source has ended, without a gap. The next packet is the first of a new track.
     pub fn follow(&mut self, mut next: Source) {
         next.keep_tail();

@@ -10,6 +10,7 @@ use super::client::Holder;
 use super::holders::{self, DISK_TIMEOUT, Offering, holders, offering};
 use super::{SiteLibrary, artwork, serving};
 use crate::network::http_client::FetchError;
+use crate::sources::album::place_of_song;
 use crate::sources::encoder::album_level;
 use crate::sources::item::{Find, Host, Item, Located, Lookup};
 use crate::sources::upload::spool::Spool;
@@ -141,9 +142,11 @@ impl Find for SongLookup {
 
     fn survey_album(&self, max_tracks: usize) -> Option<Survey> {
         let catalog = self.library.catalog();
-        let album = catalog.album(catalog.song(self.song)?.album_id()?)?;
+        let own = catalog.song(self.song)?;
+        let album = catalog.album(own.album_id()?)?;
         let songs: Vec<_> = album
             .songs()
+            .filter(|song| place_of_song(own).is_mastered_with(place_of_song(*song)))
             .map(|song| (song.id(), song.frames()))
             .collect();
         let chosen = album_level::sample(&songs, max_tracks);

@@ -8,7 +8,8 @@ use std::ops::Bound;
 use super::Member;
 use crate::sources::item::Item;
 use lanradio_catalog::{Catalog, Song};
-use lanradio_core::station::queue::{Entry, EntryId};
+use lanradio_core::station::Node;
+use lanradio_core::station::queue::{Entry, EntryId, SharedEntry};
 
 /// How many file names are checked against the queue each second, so that the cost does not grow with the queue.
 const FILES_CHECKED: usize = 256;
@@ -25,23 +26,13 @@ impl Member {
     pub(crate) fn item(&self, song: EntryId) -> Option<Item> {
         let node = self.engine.node();
         let catalog = self.site_library.catalog();
-        let queue = node.plan().queue();
-        let Some(mut item) = self.given_item(song).cloned() else {
-            let found = library_song(&catalog, node.song(song)?)?;
-            let neighbour = |entry: Option<&Entry>| library_song(&catalog, entry?);
-            let before = neighbour(queue.before(song).map(|entry| &**entry));
-            let after = neighbour(queue.after(song).map(|entry| &**entry));
-            // A song may be encoded before the queue shows its neighbours.
-            let after = after.or_else(|| neighbour(node.added_after(song).map(|entry| &**entry)));
-            let mut item = self.site_library.item(found.id())?;
-            item.is_in_album = before.is_some_and(|before| precedes_on_album(before, found))
-                || after.is_some_and(|after| precedes_on_album(found, after));
-            return Some(item);
+        let listed = || {
+            self.site_library
+                .item(library_song(&catalog, node.song(song)?)?.id())
         };
-        // A song that an edit has separated from its album gets its own gain.
-        if let (Some(own), Some(after)) = (queue.get(song), queue.after(song)) {
-            let mut neighbours = queue.before(song).into_iter().chain([after]);
-            item.is_in_album &= neighbours.any(|other| other.label.album == own.label.album);
+        let mut item = self.given_item(song).cloned().or_else(listed)?;
+        if let Some(song) = node.song(song) {
+            join_album(&mut item, song, node);
         }
         Some(item)
     }
@@ -94,12 +85,23 @@ pub(crate) fn is_available(catalog: &Catalog, entry: &Entry) -> bool {
     library_song(catalog, entry).is_some_and(|song| song.is_available())
 }
 
-/// Whether `next` comes after `song` on the same album. Without track numbers, the file names give the order.
-fn precedes_on_album(song: Song<'_>, next: Song<'_>) -> bool {
-    let number = |song: Song<'_>| Some((song.disc().unwrap_or(1), song.track()?));
-    let is_in_order = match (number(song), number(next)) {
-        (Some(number), Some(next)) => number < next,
-        _ => alphanumeric_sort::compare_str(song.path(), next.path()).is_lt(),
-    };
-    song.album_id().is_some() && song.album_id() == next.album_id() && is_in_order
+/// Tells the `item` of a song how to meet its neighbours.
+fn join_album(item: &mut Item, song: &SharedEntry, node: &Node) {
+    let queue = node.plan().queue();
+    let [before, after] = node.neighbours(song);
+    let mut pairs = before
+        .zip(Some(song))
+        .into_iter()
+        .chain(Some(song).zip(after));
+    item.may_be_in_album = pairs
+        .any(|(one, next)| one.label.may_precede(&next.label) && !queue.are_shuffled(one, next));
+    let before = before.filter(|before| queue.continues_album(before, song));
+    item.opening_gain_cdb = before.and_then(|before| Some(before.gains()?.last_cdb));
+    // The parts of one file share its gain wherever they are.
+    if item.part.is_none() {
+        // The scan of a command's files knows the next one before the queue does.
+        let is_followed =
+            after.map_or(item.is_in_album, |after| queue.continues_album(song, after));
+        item.is_in_album = before.is_some() || is_followed;
+    }
 }

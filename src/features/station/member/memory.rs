@@ -24,6 +24,7 @@ impl Member {
         self.frames.drop_tracks([encoding], 0);
         self.frames.begin_at(encoding, first);
         self.encodings.insert(encoding);
+        self.stepped.remove(&song);
         let levelling = self.levelling(song);
         if let Some(cache) = &mut self.song_cache {
             cache.handle_encoding(encoding, levelling, &self.frames);
@@ -38,11 +39,17 @@ impl Member {
         self.engine.handle_encoder(encoding, EncoderEvent::Dropped);
     }
 
-    /// Gives up the encodings that cannot deliver the frame that is needed next, so that their songs are encoded from there. Their packets
-    /// are kept until the timeline no longer needs them.
+    /// Gives up the encodings that cannot deliver the frame that is needed next, or that do not meet the preceding track of their album, so
+    /// that their songs are encoded again. Their packets are kept until the timeline no longer needs them.
     pub(crate) fn give_up_unsuitable(&mut self) {
         for (song, encoding) in self.engine.node().unsuitable_encodings(&self.frames) {
             if self.can_encode(song) {
+                self.engine.handle_encoder(encoding, EncoderEvent::Dropped);
+            }
+        }
+        for (song, encoding) in self.engine.node().stepped_encodings() {
+            if self.can_encode(song) {
+                self.stepped.insert(song);
                 self.engine.handle_encoder(encoding, EncoderEvent::Dropped);
             }
         }
@@ -53,6 +60,7 @@ impl Member {
     pub(crate) fn recall(&mut self, song: EntryId, ready: u64) -> bool {
         let wanted = self.levelling(song);
         let cached = self.song_cache.as_mut().zip(self.engine.node().song(song));
+        let cached = cached.filter(|_| !self.stepped.contains(&song));
         cached.is_some_and(|(cache, entry)| cache.recall(entry, wanted, ready, &self.frames))
     }
 
@@ -74,7 +82,7 @@ impl Member {
                 return None;
             }
         }
-        Some(if item.is_in_album {
+        Some(if item.is_in_album || item.may_be_in_album {
             Levelling::Album
         } else {
             Levelling::Song
@@ -115,6 +123,8 @@ impl Member {
         self.evict();
         self.forget_played();
         self.forget_files();
+        self.stepped
+            .retain(|song| self.engine.node().supplies(*song));
         if let Some(mut needed) = self.engine.node().needed_encodings() {
             needed.extend(self.engine.node().removed_encodings());
             self.frames

@@ -166,6 +166,8 @@ pub(crate) struct Member {
     pub(crate) files: BTreeMap<EntryId, Item>,
     /// The encodings that this node has produced. Each is dropped once the node no longer needs it.
     pub(super) encodings: BTreeSet<TrackId>,
+    /// The songs that must be encoded from their files, because their last encoding began with a step in level.
+    stepped: BTreeSet<EntryId>,
     pub(crate) network: Network,
     /// The songs on disk; `None` unless the node is resident.
     pub(crate) song_cache: Option<SongCache>,
@@ -204,6 +206,7 @@ impl Member {
             mixer: RefCell::default(),
             files: BTreeMap::new(),
             encodings: BTreeSet::new(),
+            stepped: BTreeSet::new(),
             network,
             song_cache: None,
             bells: None,

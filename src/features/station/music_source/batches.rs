@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use super::streams::Stream;
 use crate::features::station::member::Member;
+use crate::sources::album::place_of_song;
 use crate::sources::encoder::Encoding;
 use lanradio_catalog::{Song, SongId};
 use lanradio_core::station::queue::{
@@ -107,6 +108,7 @@ impl Batch {
 pub(super) fn label_of(song: Song<'_>) -> Label {
     Label {
         album: song.album().into(),
+        album_place: song.album_id().map(|_| place_of_song(song)),
         expected_frames: song.frames(),
         ..Label::new(song.title(), song.artist())
     }

@@ -22,9 +22,9 @@ use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{
-    EntryId, Intent, Label, MAX_ENTRIES, Place, Removed, RequestSeeds, SourceId, Turn,
+    Credit, EntryId, Intent, Label, MAX_ENTRIES, Place, Removed, RequestSeeds, SourceId, Turn,
+    close_loop, shuffle,
 };
-use lanradio_core::station::random::Random;
 use lanradio_wire::command::{Change, UndoTarget};
 use lanradio_wire::control::{EndReason, State};
 use lanradio_wire::time::Instant;
@@ -268,7 +268,7 @@ impl MusicSource {
         let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
         let (mut origins, mut skipped) = origins_of(enqueue, &terms.saved, terms.reach, member)?;
         if let Some(order) = seeds.order {
-            Random::new(order).shuffle(&mut origins);
+            origins = shuffled(origins, when, enqueue.repeat, order, member);
         }
         origins.truncate(enqueue.guest.map_or(MAX_ENTRIES, |_| 1));
         let wisher = (when == When::Wish).then(|| enqueue.guest.map_or(0, guest_tag));
@@ -331,6 +331,41 @@ impl MusicSource {
             room => Ok(room),
         }
     }
+}
+
+/// Shuffles the songs of a request. The song that plays before them moves at most one of them, and one more in a loop, so a repetition of
+/// the request at another node or time adds the same parts.
+fn shuffled(
+    origins: Vec<Origin>,
+    when: When,
+    is_looped: bool,
+    seed: u64,
+    member: &Member,
+) -> Vec<Origin> {
+    let node = member.engine.node();
+    let queue = node.plan().queue();
+    let before = match when {
+        When::End if !queue.is_looped() || is_looped => queue.entries().next_back(),
+        When::Before(entry) => queue.before(entry),
+        _ => node
+            .current_song()
+            .and_then(|(on_air, _)| queue.get(on_air.song()?)),
+    };
+    let catalog = member.site_library.catalog();
+    let credit = |origin: &Origin| {
+        let song = match origin {
+            Origin::Picked(song) | Origin::Listed(song) => catalog.song(*song),
+            Origin::Address(_) => None,
+        };
+        song.map_or(Credit::new("", "", 0), |song| {
+            Credit::new(song.artist(), song.folder_path(), song.id().location())
+        })
+    };
+    let mut origins = shuffle(origins, credit, before.map(|song| Credit::of(song)), seed);
+    if is_looped {
+        close_loop(&mut origins, credit);
+    }
+    origins
 }
 
 /// A guest's upload goes to the end of the queue, and is marked there.

@@ -11,7 +11,7 @@ use crate::features::station::member::{Member, library_song};
 use crate::sources::encoder::{Encoder, Encoding, Next, Title, name};
 use crate::sources::item::Item;
 use lanradio_core::station::queue::EntryId;
-use lanradio_core::station::supplier::Job;
+use lanradio_core::station::supplier::{EncoderEvent, Job};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::TrackId;
 
@@ -77,8 +77,17 @@ impl ActiveEncoder {
 
 impl MusicSource {
     pub(super) fn schedule(&mut self, member: &mut Member) -> Result<(), AppError> {
-        // An upload does not wait for the next song, because only a finished encoding can be reported as safely copied.
         for active in self.encoders.iter_mut().filter(|active| active.is_read) {
+            // While there is a `next` song, the current encoding is not that of the file that has been read.
+            let encoding = active.encoding().filter(|_| active.next.is_none());
+            if let Some(((gains, tagged_cdb), encoding)) =
+                active.encoder.levelled.take().zip(encoding)
+            {
+                member
+                    .engine
+                    .handle_encoder(encoding, EncoderEvent::Levelled(gains, tagged_cdb));
+            }
+            // An upload does not wait for the next song, because only a finished encoding can be reported as safely copied.
             if active
                 .song()
                 .is_some_and(|song| self.uploads.name_of(song).is_some())

@@ -3,6 +3,7 @@
 mod access;
 mod addresses;
 mod adoption;
+mod albums;
 mod folders;
 mod replace;
 mod stopped;

@@ -89,6 +89,30 @@ fn each_lap_has_a_new_order_and_no_gap() {
 
 #[test]
 #[ignore = "slow"]
+fn no_artist_follows_itself_within_a_lap_or_between_two() {
+    for seconds in LENGTHS {
+        let mut world = World::new();
+        for song in SONGS {
+            world.disk.put(song, seconds);
+        }
+        let hall = world.listen("hall", &flags());
+        let artist = |song: &str| if song < "d" { "Ann" } else { "Bob" };
+        world.offer_tagged(hall, &SONGS, |record| {
+            record.album = "Album".into();
+            record.artist = artist(&record.title).into();
+        });
+        world.run(6.0);
+        add_rules(&mut world, hall, vec![play(OPEN, "Album", true)]);
+        hear(&mut world, hall, 36);
+        let songs = world[hall].songs();
+        assert_shuffled(&songs);
+        let are_apart = songs.windows(2).all(|two| artist(two[0]) != artist(two[1]));
+        assert!(are_apart, "{songs:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn rule_without_shuffle_keeps_its_order() {
     let (mut world, [hall, _]) = cafe(3, OPEN, false);
     hear(&mut world, hall, 18);

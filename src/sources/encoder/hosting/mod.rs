@@ -76,6 +76,8 @@ fn serve(requests: &Receiver<Exchange>, item_of: impl Fn(SongId) -> Option<Item>
         Some(Item {
             first_frame: song.first_frame,
             is_in_album: song.is_in_album,
+            may_be_in_album: song.may_be_in_album,
+            opening_gain_cdb: song.opening_gain_cdb,
             ..item_of(song.file)?
         })
     };

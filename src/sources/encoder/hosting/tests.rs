@@ -150,13 +150,22 @@ fn seek_joint_lap_level_and_artwork_are_the_same_as_on_the_files_computer() {
             first_frame: 300,
             ..attic.item(0, is_local)
         };
+        let gliding = Item {
+            opening_gain_cdb: Some(-1_200),
+            ..attic.item(1, is_local)
+        };
         let answers = vec![
-            Next::File(TrackId([1; 16]), attic.item(1, is_local)),
+            Next::File(TrackId([1; 16]), gliding),
             Next::Lap(TrackId([0; 16]), attic.item(0, is_local)),
         ];
         messages(sought, answers)
     });
-    for kind in ["Track {", "Apart(", "Lap("] {
+    for kind in [
+        "Track {",
+        "Apart(",
+        "Lap(",
+        "Levelled(Gains { first_cdb: -1200",
+    ] {
         assert!(local.iter().any(|one| one.starts_with(kind)), "{kind}");
     }
     assert!(local == remote);

@@ -5,6 +5,7 @@ use super::roles::Role;
 use super::waiting::WhenOffAir;
 use crate::station::queue::{EntryId, Presence, SharedEntry};
 use lanradio_wire::NodeId;
+use lanradio_wire::TrackId;
 
 impl Node {
     /// Makes this node wait when it has no station, and join the next one by itself.
@@ -53,9 +54,16 @@ impl Node {
         self.ctx.supplier.leave_picks();
     }
 
-    /// The song that this node is about to add right after `song`.
-    pub fn added_after(&self, song: EntryId) -> Option<&SharedEntry> {
-        self.ctx.supplier.added_after(song)
+    /// The songs before and after this one; see [`Supplier::neighbours`](crate::station::supplier::Supplier::neighbours).
+    pub fn neighbours(&self, song: &SharedEntry) -> [Option<&SharedEntry>; 2] {
+        self.ctx.supplier.neighbours(&self.ctx.session.plan, song)
+    }
+
+    /// The songs whose encodings do not meet the preceding track of their album; see
+    /// [`Supplier::stepped`](crate::station::supplier::Supplier::stepped).
+    pub fn stepped_encodings(&self) -> Vec<(EntryId, TrackId)> {
+        let plan = &self.ctx.session.plan;
+        self.ctx.supplier.stepped(plan, self.play_position())
     }
 
     /// Makes this node keep a copy of its station's queue, even if it is not a standby.

@@ -61,6 +61,7 @@ fn add(plan: &mut Plan, n: u8, turn: Turn) {
         has_ending: n == 1 || n == 3,
         is_radio: false,
         first: 0,
+        gains: None,
         lap: NonZeroU16::new(LAP_FRAMES as u16 + 1)
             .filter(|_| n == 3)
             .map(|frames| (id(1).into(), frames)),

@@ -7,15 +7,13 @@
 use super::Planning;
 use super::commands::heard_song;
 use super::schedule::is_held;
-use crate::station::queue::{Cursor, Entry, EntryId, Op, Queue, SharedEntry};
+use crate::station::queue::{Credit, Cursor, Entry, EntryId, Op, Queue, SharedEntry};
 use lanradio_wire::command::Repeat;
 
 /// Enough time to encode and copy the start of any song, in frames: 10 s. With less, the next song must be one that is already here.
 const PREPARED_WITHIN: u64 = 500;
 /// A shorter loop has only one order in which no song follows itself.
 const MIN_SONGS: usize = 3;
-/// How many orders are tried for a playlist that has a song more than once.
-const MAX_SHUFFLES: usize = 16;
 
 /// The song that has just begun.
 #[derive(Clone, Copy)]
@@ -80,16 +78,11 @@ impl Planning<'_> {
     /// Shuffles the rest of the lap. Each one-off keeps the number of songs that it has to wait for.
     fn shuffle_after(&mut self, first: Begun) {
         let one_offs = waiting_one_offs(self.plan.queue());
-        for _ in 0..MAX_SHUFFLES {
-            let seed = self.planner.random.bits();
-            self.apply(Op::Shuffle {
-                seed,
-                by_user: false,
-            });
-            if !has_song_twice_in_a_row(self.plan.queue()) {
-                break;
-            }
-        }
+        let seed = self.planner.random.bits();
+        self.apply(Op::Shuffle {
+            seed,
+            by_user: false,
+        });
         let queue = self.plan.queue();
         let ready = lap(queue).skip(1).find(|song| self.can_follow(first, song));
         if let Some((ready, next)) = ready.zip(queue.after(first.id))
@@ -103,17 +96,20 @@ impl Planning<'_> {
         }
     }
 
-    /// Moves another song to the front. It comes from the first half of the lap, so it has not been heard lately.
+    /// Moves another song to the front, if possible by another artist than the last. It comes from the first half of the lap, so it has not
+    /// been heard lately.
     fn choose_opener(&mut self, last: Begun) {
         let queue = self.plan.queue();
         let songs = Vec::from_iter(lap(queue));
         let [opener, others @ .., closer] = &songs[..] else {
             return;
         };
-        // A playlist may have a song twice.
         let early = others.iter().take(songs.len() / 2);
-        let choices =
-            early.filter(|song| song.source != closer.source && self.can_follow(last, song));
+        let ready = Vec::from_iter(early.filter(|song| self.can_follow(last, song)));
+        let repetition = |song: &Entry| Credit::of(closer).repetition(Credit::of(song));
+        let repetitions = ready.iter().map(|song| repetition(song));
+        let least = repetitions.fold(repetition(opener), i32::min);
+        let choices = ready.iter().filter(|song| repetition(song) == least);
         let choices = Vec::from_iter(choices.map(|song| song.id));
         if let Some(end) = choices.len().checked_sub(1) {
             let chosen = choices[self.planner.random.within(0..=end as u64) as usize];
@@ -131,11 +127,6 @@ impl Planning<'_> {
 fn lap(queue: &Queue) -> impl DoubleEndedIterator<Item = &SharedEntry> {
     let songs = queue.entries();
     songs.filter(|song| queue.repeats(song) && queue.unavailable(song).is_none())
-}
-
-fn has_song_twice_in_a_row(queue: &Queue) -> bool {
-    let mut pairs = lap(queue).zip(lap(queue).skip(1));
-    pairs.any(|(one, next)| one.source.is_some() && one.source == next.source)
 }
 
 /// Whether the loop is long enough to shuffle, and most of its songs come from the request with this number. That ends when people

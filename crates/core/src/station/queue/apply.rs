@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::list::{EntryList, Key};
 use super::order::{cursor_key, start};
+use super::shuffle::{Credit, close_loop, shuffle};
 use super::{
     Cause, Cursor, Entry, EntryId, Laps, ListId, MAX_FRAMES, MAX_OWNERS, MAX_RECEIPTS, Op, Place,
     Presence, Queue, RequestId, SharedEntry, State, Tombstone, Turn,
@@ -35,12 +36,12 @@ impl Queue {
             Op::Expire(command) => self.history.expire(*command),
             Op::Evict(owner) => self.sweep(owner.0, number, |_, entry| entry.owner == *owner),
             Op::Move(id, before) => self.move_before(*id, *before),
-            Op::Shuffle { seed, by_user } => {
-                self.shuffle(*seed);
-                if *by_user {
-                    self.state.shuffled_at = number;
-                }
+            Op::PlainShuffle { seed, by_user } => {
+                let (mut entries, first) = self.begin_shuffle(*by_user, number);
+                Random::new(*seed).shuffle(&mut entries[first..]);
+                self.main = EntryList::of(entries);
             }
+            Op::Shuffle { seed, by_user } => self.shuffle(*seed, *by_user, number),
             Op::Repeat(repeat) => self.set_repeat(*repeat, number),
             Op::Pause(pause) => self.state.pause = *pause,
             Op::Cue(id, frame) => self.cue(*id, (*frame).min(MAX_FRAMES)),
@@ -262,7 +263,27 @@ impl Queue {
         }
     }
 
-    fn shuffle(&mut self, seed: u64) {
+    fn shuffle(&mut self, seed: u64, by_user: bool, number: u64) {
+        let (mut entries, first) = self.begin_shuffle(by_user, number);
+        // A song that is skipped keeps no others apart, and neither does a one-off that the leader puts back in its place.
+        let (playing, skipped) = entries.drain(first..).partition(|entry: &SharedEntry| {
+            let is_skipped = self.is_spent(entry.id) || self.unavailable(entry).is_some();
+            !is_skipped && (by_user || !self.is_one_off(entry))
+        });
+        let credit = |entry: &SharedEntry| Credit::of(entry);
+        entries.extend(shuffle(playing, credit, entries.last().map(credit), seed));
+        if self.is_looped() {
+            close_loop(&mut entries, credit);
+        }
+        entries.extend(shuffle(skipped, credit, None, seed));
+        self.main = EntryList::of(entries);
+    }
+
+    /// Records a shuffle. Returns the main list, and the position in it from which the entries are to be shuffled.
+    fn begin_shuffle(&mut self, by_user: bool, number: u64) -> (Vec<SharedEntry>, usize) {
+        if by_user {
+            self.state.shuffled_at = number;
+        }
         let cursor = cursor_key(&self.main, self.state.cursor);
         // In a loop, all others come after the entry at the cursor.
         let fixed = if self.is_looped() { cursor } else { 0 };
@@ -274,8 +295,7 @@ impl Queue {
                 .chain(self.main.range(cursor + 1..))
                 .cloned(),
         );
-        Random::new(seed).shuffle(&mut entries[first..]);
-        self.main = EntryList::of(entries);
+        (entries, first)
     }
 
     pub(super) fn set_repeat(&mut self, repeat: Repeat, number: u64) {

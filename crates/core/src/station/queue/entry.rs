@@ -15,6 +15,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::intent::Intent;
+use super::mastering::{AlbumPlace, Gains};
 use crate::station::random::Random;
 use lanradio_wire::apart::BEGINNING_FRAMES;
 use lanradio_wire::artwork::ArtworkRef;
@@ -144,6 +145,9 @@ pub struct Label {
     /// The length according to the file, in frames; 0 if it is unknown.
     #[n(4)]
     pub expected_frames: u64,
+    /// Its place on the album or cue sheet, if it has one.
+    #[n(5)]
+    pub album_place: Option<AlbumPlace>,
 }
 
 impl Label {
@@ -165,6 +169,7 @@ impl Label {
             album: text(&self.album),
             artwork: self.artwork.filter(ArtworkRef::is_possible),
             expected_frames: self.expected_frames.min(MAX_FRAMES),
+            album_place: self.album_place,
         }
     }
 
@@ -213,6 +218,10 @@ pub struct Packets {
     #[n(6)]
     #[serde(skip)]
     pub first: u64,
+    /// Known once the file is read, unless it is not levelled as a song. A song file stores it after `first`.
+    #[n(7)]
+    #[serde(skip)]
+    pub gains: Option<Gains>,
 }
 
 impl Packets {
@@ -230,6 +239,7 @@ impl Packets {
             lap: None,
             is_radio: false,
             first: 0,
+            gains: None,
         }
     }
 }
@@ -309,6 +319,11 @@ impl Entry {
     /// The first frame of its packets. It is 0 unless they are a partial encoding, which leaves out the part that a seek has skipped.
     pub fn first_frame(&self) -> u64 {
         self.packets.as_ref().map_or(0, |packets| packets.first)
+    }
+
+    /// How its packets were levelled, if that is known.
+    pub fn gains(&self) -> Option<Gains> {
+        self.packets.as_ref()?.gains
     }
 
     /// The number of the first packet of one of its assets.

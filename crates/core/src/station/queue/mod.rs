@@ -5,6 +5,7 @@
 //!
 //! The fallback is a second list with a cursor of its own, and always loops. A song that plays once within a loop is called a *one-off*.
 
+mod album;
 mod apply;
 mod edits;
 mod entry;
@@ -12,10 +13,12 @@ mod history;
 mod intent;
 mod list;
 mod log;
+mod mastering;
 mod merge;
 mod op;
 mod order;
 mod proposal;
+mod shuffle;
 mod snapshot;
 mod state;
 #[cfg(test)]
@@ -33,9 +36,11 @@ use lanradio_wire::{NodeId, TrackId};
 use list::EntryList;
 use log::Log;
 pub use log::Stamp;
+pub use mastering::{AlbumPlace, Gains};
 pub use op::{Op, Place, Presence, Replacement, RequestId, Undo};
 pub use order::{Unavailable, UnavailableCounts};
 pub use proposal::{MAX_PROPOSED, Proposal, ProposalError};
+pub use shuffle::{Credit, close_loop, shuffle};
 pub use snapshot::{Item, Snapshot};
 pub use state::{Cursor, Laps, Pause, State, Sweep, Undone};
 use tombstones::Tombstones;

@@ -41,8 +41,18 @@ pub enum Op {
     /// Puts an entry before another one, or at the end.
     #[n(5)]
     Move(#[n(0)] EntryId, #[n(1)] Option<EntryId>),
-    /// Shuffles the upcoming entries.
+    /// Shuffles the upcoming entries without regard to their artists. It occurs only in stored queues, which must keep their order.
     #[n(6)]
+    PlainShuffle {
+        /// The seed of their order.
+        #[n(0)]
+        seed: u64,
+        /// A user has asked for it.
+        #[n(1)]
+        by_user: bool,
+    },
+    /// Shuffles the upcoming entries, keeping each artist's songs apart.
+    #[n(20)]
     Shuffle {
         /// The seed of their order.
         #[n(0)]

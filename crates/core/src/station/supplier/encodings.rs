@@ -9,7 +9,7 @@ use std::num::NonZeroU16;
 use super::Supplier;
 use super::partial::is_settled_part;
 use crate::station::plan::{Origin, Plan};
-use crate::station::queue::{Entry, EntryId, Finished, Label, Packets, SharedEntry, Turn};
+use crate::station::queue::{Entry, EntryId, Finished, Gains, Label, Packets, SharedEntry, Turn};
 use crate::station::timeline::KEPT_FRAMES;
 use lanradio_wire::artwork::ArtworkRef;
 use lanradio_wire::frames::Frames;
@@ -42,6 +42,8 @@ pub enum EncoderEvent {
     Follows(TrackId),
     /// It is the last song of a loop. It has an ending, and a lap joint of this many frames into this other encoding (none if that is 0).
     Laps(TrackId, u16),
+    /// It has these gains, and its file has this album gain tag, in hundredths of a dB.
+    Levelled(Gains, Option<i16>),
     /// It records a radio.
     Endless,
     /// It is complete.
@@ -110,6 +112,12 @@ impl Supplier {
             EncoderEvent::Laps(first, frames) => self.change(encoding, |_, packets| {
                 packets.has_ending = true;
                 packets.lap = NonZeroU16::new(frames).map(|frames| (first, frames));
+            }),
+            EncoderEvent::Levelled(gains, tagged_cdb) => self.change(encoding, |label, packets| {
+                packets.gains = Some(gains);
+                if let Some(place) = &mut label.album_place {
+                    place.album_gain_cdb = tagged_cdb;
+                }
             }),
             EncoderEvent::Endless => self.change(encoding, |_, packets| packets.is_radio = true),
             EncoderEvent::Finished(Finished { frames: 0, .. }) => {

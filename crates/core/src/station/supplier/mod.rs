@@ -11,6 +11,7 @@
 //!
 //! Its methods are divided by topic:
 //!
+//! * `albums`: a song's neighbours, and the encodings that do not meet theirs
 //! * `encodings`: the songs that are encoded here, and which one is next
 //! * `lending`: the songs that come from this node's disk
 //! * `partial`: encodings that begin in the middle of a song
@@ -19,6 +20,7 @@
 //! * `rescuing`: the edits that only a displaced or stored queue has
 //! * `resuming`: recognising the songs of this sender's previous run
 
+mod albums;
 mod encodings;
 mod lending;
 mod own_encodings;
@@ -250,15 +252,6 @@ impl Supplier {
         plan.queue()
             .get(id)
             .or_else(|| pending.find(|entry| entry.id == id))
-    }
-
-    /// The entry that waits to be added right after this one.
-    pub fn added_after(&self, id: EntryId) -> Option<&SharedEntry> {
-        let pending = self.station.additions.iter().chain(&self.undecided);
-        let mut pending = pending.map(|(entry, _)| entry);
-        pending
-            .find(|entry| entry.id == id)
-            .and_then(|_| pending.next())
     }
 
     /// The entries that are waiting to be added. The packets of those that were rescued must be kept.

@@ -199,6 +199,7 @@ impl From<Entry> for SharedEntry {
             album: old.album,
             artwork: old.artwork,
             expected_frames: old.expected_frames,
+            album_place: None,
         };
         let packets = old.packets.map(|packets| queue::Packets {
             finished: packets.finished,
@@ -206,6 +207,7 @@ impl From<Entry> for SharedEntry {
             has_ending: packets.has_ending,
             lap: packets.lap,
             is_radio: packets.is_radio,
+            gains: None,
             ..queue::Packets::begun_by(packets.encoder)
         });
         SharedEntry::from(queue::Entry {
@@ -233,7 +235,7 @@ impl From<Op> for queue::Op {
             Op::Clear(kept) => queue::Op::Clear { kept, command: 0 },
             Op::Evict(owner) => queue::Op::Evict(owner),
             Op::Move(id, before) => queue::Op::Move(id, before),
-            Op::Shuffle(seed) => queue::Op::Shuffle {
+            Op::Shuffle(seed) => queue::Op::PlainShuffle {
                 seed,
                 by_user: false,
             },
