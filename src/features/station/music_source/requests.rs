@@ -276,6 +276,9 @@ impl MusicSource {
         let mut ids = Vec::from_iter(ids.map(|id| wisher.map_or(id, |tag| wish_id(id, tag))));
         let first = *ids.first().ok_or(RequestError::Unavailable)?;
         let (source, label) = describe(&origins[0], member);
+        // A repetition of a shuffled request may follow another song, and so choose another first one.
+        let queued = node.plan().queue().get(first);
+        let label = queued.map_or(label, |song| song.label.clone());
         let step = match (enqueue.guest, when) {
             (Some(_), _) => {
                 let wish = Wish {
