@@ -1,12 +1,22 @@
-//! The random order of files whose tags have not been read yet.
+//! The random order of files that are not in the queue yet.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
+use std::time::Duration;
 
+use super::encoder::{is_stdin, label_of, open_whole};
 use super::item::Item;
+use crate::base::address::address_of;
 use lanradio_core::station::queue::{Credit, close_loop, shuffle};
+use lanradio_sys::clock::Clock;
+use lanradio_sys::shares::WatchedFile;
 
-/// Shuffles files. Unless a list names a file's artist, the highest folder that not all files share stands for the artist, as in
+/// The longest list whose tags are read before it is shuffled.
+const MAX_READ_FILES: usize = 2_000;
+/// The longest time by which reading those tags delays the music.
+const MAX_READING_TIME: Duration = Duration::from_millis(500);
+
+/// Shuffles files. Where a file's artist is not known, the highest folder that not all files share stands for the artist, as in
 /// `Artist/Album`. Below it, each folder's files are kept apart too, as in `Genre/Artist`.
 pub(crate) fn shuffled(items: Vec<Item>, is_looped: bool, seed: u64) -> Vec<Item> {
     let first = items.first().map_or(Path::new(""), |item| &item.path);
@@ -18,24 +28,48 @@ pub(crate) fn shuffled(items: Vec<Item>, is_looped: bool, seed: u64) -> Vec<Item
             .count()
     };
     let shared = items.iter().map(shared_with_first).min().unwrap_or(0);
-    let credit = |item: &Item| {
+    let credit = |item: &Item, artist: Option<&str>| {
         let folder = item.path.parent().unwrap_or(&item.path);
         let highest = folder.iter().nth(shared).unwrap_or_default();
-        let is_nested = item.artist.is_none() && folder.iter().nth(shared + 1).is_some();
+        let is_nested = artist.is_none() && folder.iter().nth(shared + 1).is_some();
         let mut song = DefaultHasher::new();
         if is_nested {
             folder.hash(&mut song);
         } else {
             (&item.path, item.part.as_ref().map(|part| part.start)).hash(&mut song);
         }
-        let artist = item.artist.as_deref().unwrap_or_default();
+        let artist = artist.unwrap_or_default();
         Credit::new(artist, &highest.to_string_lossy(), song.finish())
     };
-    let mut items = shuffle(items, credit, None, seed);
+    let mut tagged = tagged_artists(&items).into_iter().flatten();
+    let credited = Vec::from_iter(items.into_iter().map(|item| {
+        let artist = tagged.next().filter(|artist| !artist.is_empty());
+        let credit = credit(&item, artist.as_deref().or(item.artist.as_deref()));
+        (item, credit)
+    }));
+    let mut credited = shuffle(credited, |(_, credit)| *credit, None, seed);
     if is_looped {
-        close_loop(&mut items, credit);
+        close_loop(&mut credited, |(_, credit)| *credit);
     }
-    items
+    credited.into_iter().map(|(item, _)| item).collect()
+}
+
+/// The artist of each item by its tags, which may be empty. `None` if it would take too long to read them all.
+fn tagged_artists(items: &[Item]) -> Option<Vec<Box<str>>> {
+    if items.len() > MAX_READ_FILES {
+        return None;
+    }
+    let clock = Clock::new();
+    let until = clock.now() + MAX_READING_TIME;
+    let artist_of = |item: &Item| {
+        if is_stdin(&item.path) || address_of(&item.path).is_some() {
+            return None;
+        }
+        let opened = open_whole(&WatchedFile::new(&item.path), item).ok()?;
+        Some(label_of(item, &item.path, &opened).artist)
+    };
+    let read = |item| (clock.now() < until).then(|| artist_of(item).unwrap_or_default());
+    items.iter().map(read).collect()
 }
 
 #[cfg(test)]
@@ -43,6 +77,24 @@ mod tests {
     use std::path::PathBuf;
 
     use super::*;
+    use lanradio_testkit::music::tagged_mp3;
+
+    #[test]
+    #[ignore = "slow"]
+    fn artists_in_one_folder_are_kept_apart_by_their_tags() {
+        let folder = tempfile::tempdir().unwrap();
+        let songs = ["Ann", "Bo"].map(|artist| tagged_mp3(&[("artist", artist)]));
+        let items = Vec::from_iter((0..8).map(|n| {
+            let path = folder.path().join(format!("{n}.mp3"));
+            std::fs::write(&path, &songs[n % 2]).unwrap();
+            Item::from(path)
+        }));
+        let is_by_ann = |item: &Item| std::fs::read(&item.path).unwrap() == songs[0];
+        for seed in 0..5 {
+            let heard = Vec::from_iter(shuffled(items.clone(), false, seed).iter().map(is_by_ann));
+            assert!(heard.windows(2).all(|two| two[0] != two[1]), "{heard:?}");
+        }
+    }
 
     #[test]
     fn folder_of_an_artist_does_not_follow_itself_on_any_lap() {

@@ -114,6 +114,9 @@ impl Planning<'_> {
         let mut scheduled = self.plan.scheduled(self.horizon());
         let is_outdated = known.source != entry.source && scheduled.any(|song| song.id == entry.id);
         drop(scheduled);
+        let is_relevelled = known.is_encoded_by(node)
+            && (entry.packets.is_none() || entry.encoding != known.encoding)
+            && self.plan.queue().begins_with_step(known);
         let (old, new) = (&known.label, &entry.label);
         if (&old.title, &old.artist) != (&new.title, &new.artist) {
             self.plan
@@ -121,8 +124,8 @@ impl Planning<'_> {
                 .retitle(entry.id, &new.title, &new.artist);
             self.planner.notices.push_back(Notice::Retitled(entry.id));
         }
-        if is_outdated {
-            self.unschedule(); // the timeline would play the packets of the file as it was
+        if is_outdated || is_relevelled {
+            self.unschedule(); // the timeline would play the old packets
         }
         self.apply(Op::Update(entry));
     }

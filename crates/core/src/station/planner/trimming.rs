@@ -89,7 +89,7 @@ impl Planning<'_> {
         };
         let frames = ending.audible_end.since(overlap);
         let is_long = |song: &Entry| song.expected_frames() >= Some(2 * self.air.crossfade_frames);
-        let is_album = are_on_one_album(song, next) && !self.plan.queue().is_shuffled(song);
+        let is_album = are_on_one_album(song, next) && !self.plan.queue().are_shuffled(song, next);
         frames >= HORIZON_FRAMES
             && song.id != next.id
             && !is_album
@@ -142,8 +142,11 @@ impl Planning<'_> {
     }
 }
 
+/// Whether two songs are tracks of one album. A title and an artist suffice here, because a gap that is kept by mistake does little harm.
 fn are_on_one_album(one: &Entry, other: &Entry) -> bool {
-    !one.label.album.is_empty() && one.label.album == other.label.album
+    let (one, other) = (&one.label, &other.label);
+    let has_same_names = (&one.album, &one.artist) == (&other.album, &other.artist);
+    one.precedes(other) || other.precedes(one) || has_same_names && !one.album.is_empty()
 }
 
 /// The songs before and after this one in its list. The songs of a loop and its one-offs are not each other's neighbours.

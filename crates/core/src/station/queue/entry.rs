@@ -359,6 +359,15 @@ impl Entry {
         self.frames().filter(|frames| *frames > 0).or(expected)
     }
 
+    /// Whether it was made from an earlier state of the file that now has this `source`, and lasts this many `frames`.
+    pub fn is_outdated_by(&self, source: SourceId, frames: u64) -> bool {
+        self.source.is_some_and(|own| {
+            // If only the bits of the encoder settings differ, the length tells whether that is the file's doing.
+            let has_changed = !own.is_same_file(source) || self.label.expected_frames != frames;
+            own.location() == source.location() && own != source && has_changed
+        })
+    }
+
     /// Whether it is a *pick*: a song that any node can look up by its source, and that belongs to no sender's list.
     pub fn is_pick(&self) -> bool {
         self.source.is_some() && self.list.is_none()

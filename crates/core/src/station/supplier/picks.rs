@@ -7,17 +7,6 @@ use super::proposing::Situation;
 use super::resuming::adopted;
 use crate::station::queue::{Entry, EntryId, Label, MAX_PROPOSED, Queue, SharedEntry, SourceId};
 
-impl Entry {
-    /// Whether it was made from an earlier state of the file that now has this `source`, and lasts this many `frames`.
-    pub fn is_outdated_by(&self, source: SourceId, frames: u64) -> bool {
-        self.source.is_some_and(|own| {
-            // If only the bits of the encoder settings differ, the length tells whether that is the file's doing.
-            let has_changed = !own.is_same_file(source) || self.label.expected_frames != frames;
-            own.location() == source.location() && own != source && has_changed
-        })
-    }
-}
-
 impl Supplier {
     /// Offers to take over a pick whose owner is gone. The offer is made once. Unless the pick `keeps_packets`, it is encoded afresh.
     pub fn adopt(&mut self, id: EntryId, keeps_packets: bool) {
