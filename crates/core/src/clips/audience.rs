@@ -201,6 +201,8 @@ mod tests {
             station: (name != "Off").then(String::new),
             home: None,
             is_away: false,
+            is_lent: false,
+            sleep: Default::default(),
             kind: Kind::Resident,
             node: (name != "Down").then_some(Running {
                 process: NodeId(id),

@@ -1,6 +1,6 @@
 //! Stamping and broadcasting of a [`Site`]'s own changes to the document.
 
-use super::{Changes, Destination, Refusal, Site, exchange, schema};
+use super::{Changes, Destination, Refusal, Site, Sleep, exchange, schema};
 use lanradio_wire::site::{Field, Key};
 use lanradio_wire::time::ClockMap;
 
@@ -15,6 +15,24 @@ impl Site {
         let changes = changes.into_iter();
         let fields = changes.filter_map(|(key, value)| self.document.amendment(key, value));
         self.publish(&fields.collect::<Vec<_>>());
+    }
+
+    /// The sleep of this node's speaker, and a number that changes whenever somebody sets its timer.
+    pub fn sleep(&self) -> (Sleep, u64) {
+        let Some(speaker) = &self.speaker else {
+            return Default::default();
+        };
+        let row = speaker.row(&self.document);
+        let edit = row.stamp(schema::SLEEP).map_or(0, |stamp| stamp.counter);
+        (row.sleep(Some(self.process)), edit)
+    }
+
+    /// Records what has become of this speaker's sleep timer. A new timer that this node has not heard of prevails.
+    pub fn amend_sleep(&mut self, sleep: Sleep) {
+        let row = self.speaker.as_ref().map(|own| own.row(&self.document));
+        if let Some(key) = row.and_then(|row| row.key(schema::SLEEP)) {
+            self.amend(vec![(key, sleep.value(Some(self.process)))]);
+        }
     }
 
     /// Sets the site's time, by which edits are stamped; `None` unless it is trusted.

@@ -136,7 +136,7 @@ impl OwnSpeaker {
         changes
     }
 
-    fn row<'a>(&self, document: &'a Document) -> Row<'a> {
+    pub(super) fn row<'a>(&self, document: &'a Document) -> Row<'a> {
         if self.is_resident {
             Row::of_resident(document, self.id())
         } else {

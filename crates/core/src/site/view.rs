@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use super::document::Document;
 use super::refusal::Refusal;
 use super::room_settings::{InBeacon, RoomSetting, RoomValues};
-use super::schema::{self, RoomTunings, Row, Tuning, WayBack};
+use super::schema::{self, RoomTunings, Row, Sleep, Tuning, WayBack};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::Volume;
@@ -58,6 +58,10 @@ pub struct SpeakerView {
     pub home: Option<String>,
     /// It has been moved temporarily.
     pub is_away: bool,
+    /// A music rule for its room has moved it to the rule's station.
+    pub is_lent: bool,
+    /// Its sleep timer.
+    pub sleep: Sleep,
     /// What kind of node it is.
     pub kind: Kind,
     /// Its running node; `None` if it is offline.
@@ -277,6 +281,8 @@ impl SpeakerView {
             station: presence.station.clone(),
             home: presence.station.clone(),
             is_away: false,
+            is_lent: false,
+            sleep: row.sleep(Some(node.process)),
             kind: if presence.is_resident {
                 Kind::Resident
             } else {
@@ -310,6 +316,8 @@ impl SpeakerView {
             home: station.clone(),
             station,
             is_away: false,
+            is_lent: false,
+            sleep: row.sleep(None),
             kind: Kind::Resident,
             node: None,
             version: None,
@@ -327,11 +335,13 @@ impl SpeakerView {
         }
         let way_back = row.way_back(self.chosen_name(), tunings);
         self.is_away = way_back.is_some();
+        self.is_lent = row.loan(self.chosen_name(), tunings).is_some();
         match (way_back, row.tuning(self.chosen_name(), tunings)) {
             (Some(WayBack { home, .. }), _) | (None, Some(Tuning::Station(home))) => {
                 self.home = Some(home)
             }
             (None, Some(Tuning::Off)) => self.home = None,
+            (None, _) if self.is_lent => self.home = Some(String::new()),
             (None, Some(Tuning::Automatic) | None) => {}
         }
         self

@@ -29,8 +29,13 @@ pub fn backup_with_stations(
     let is_kept = |key: &Key| match key.table.as_str() {
         schema::SPEAKERS => {
             residents.contains(&key.row)
-                && ![schema::WEIGHT, schema::LAST_VOLUME, schema::VOLUME_FOR]
-                    .contains(&key.column.as_str())
+                && ![
+                    schema::WEIGHT,
+                    schema::LAST_VOLUME,
+                    schema::VOLUME_FOR,
+                    schema::SLEEP,
+                ]
+                .contains(&key.column.as_str())
         }
         schema::STATIONS => schema::is_listed_for_good(document, &key.row),
         document::RULES => key.column == "rule",

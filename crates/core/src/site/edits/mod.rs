@@ -3,11 +3,13 @@
 mod backups;
 mod balance;
 mod naming;
+mod sleep;
 mod succession;
 mod tuning;
 mod volumes;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::change_id::ChangeId;
 use super::document::{Changes, Document};
@@ -18,9 +20,7 @@ use super::refusal::Refusal;
 use super::renames;
 use super::room_settings::RoomSetting;
 use super::saved::SavedEdit;
-use super::schema::{
-    self, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text,
-};
+use super::schema::{self, Loan, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
 use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
 pub use backups::{backup, backup_with_stations};
@@ -44,6 +44,10 @@ pub enum Edit {
     Move(Move),
     /// Returns a room that is off to its last station. A room that is on stays as it is.
     TurnOn(String),
+    /// Sets a room's sleep timer. `None` cancels it, and wakes the room.
+    Sleep(String, Option<Duration>),
+    /// Lends the speaker with this id to the station of a rule. `None` returns it to what it had.
+    Lend(String, Option<Loan>),
     /// Changes the volume of a room.
     Volume(String, VolumeChange),
     /// Changes the volume of the running rooms on a station, or of all, and keeps their balance.
@@ -128,6 +132,8 @@ impl Edit {
             Edit::Tune(..)
             | Edit::Move(_)
             | Edit::TurnOn(_)
+            | Edit::Sleep(..)
+            | Edit::Lend(..)
             | Edit::Volume(..)
             | Edit::Volumes(..)
             | Edit::Write(_) => return None,
@@ -164,6 +170,8 @@ pub(super) fn effect(
         Edit::Tune(room, station) => editor.tune(&Move::lasting(room, station))?,
         Edit::Move(wanted) => editor.tune(&wanted)?,
         Edit::TurnOn(room) => editor.turn_on(&room)?,
+        Edit::Sleep(room, timer) => editor.set_sleep_timer(&room, timer)?,
+        Edit::Lend(speaker, loan) => editor.lend(&speaker, loan)?,
         Edit::Volume(room, change) => editor.change_room_volume(&room, change)?,
         Edit::Volumes(station, change) => editor.change_volumes(station.as_deref(), change)?,
         Edit::Rename(room, name) => editor.rename(&room, name.as_deref())?,

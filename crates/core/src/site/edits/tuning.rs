@@ -122,14 +122,18 @@ impl Editor<'_> {
             } else if !speaker.is_on(&station) {
                 return Err(Refusal::Tied(speaker.name.clone()));
             }
+            if wanted.station.is_some() {
+                self.wake(speaker);
+            }
         }
         Ok(())
     }
 
-    /// Returns the speakers of a room that are off to their last station. Without one, they choose as new speakers do.
+    /// Wakes a room, and returns its speakers that are off to their last station. Without one, they choose as new speakers do.
     pub(super) fn turn_on(&mut self, room: &str) -> Result<(), Refusal> {
         for speaker in &self.view.find_room(room)?.speakers {
-            if !self.chosen_station(speaker).is_off() {
+            self.wake(speaker);
+            if speaker.is_lent || !self.chosen_station(speaker).is_off() {
                 continue;
             }
             let station = match self.last_station(speaker) {

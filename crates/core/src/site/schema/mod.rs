@@ -2,6 +2,8 @@
 //!
 //! Any node may have written a value, so one of the wrong type or out of range counts as not set.
 
+mod loans;
+mod sleep;
 mod stations;
 mod tunings;
 mod volumes;
@@ -14,6 +16,9 @@ use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{self, Field, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
+pub use loans::Loan;
+pub(super) use loans::StoredLoan;
+pub use sleep::{MAX_SLEEP_TIMER, Sleep};
 pub use stations::temporary_stations;
 pub(super) use stations::{
     is_listed_for_good, is_removed_station, is_temporary_station, record_station,
@@ -41,6 +46,10 @@ pub(super) const STATION: &str = "station";
 pub(super) const WAY_BACK: &str = "way_back";
 /// The station of a room before it was turned off, or moved to a temporary station. It is valid while it has the same stamp as the station.
 pub(super) const LAST_STATION: &str = "last_station";
+/// The speaker's [`Loan`] to the station of a rule.
+pub(super) const LOAN: &str = "loan";
+/// The speaker's [`Sleep`].
+pub(super) const SLEEP: &str = "sleep";
 /// Marks a station that ends once nothing needs it. It is valid while it has the same stamp as the name.
 const TEMPORARY: &str = "temporary";
 pub(super) const VOLUME: &str = "volume";
@@ -192,7 +201,10 @@ impl<'a> Row<'a> {
             .unwrap_or(DEFAULT_MAX_VOLUME.max(given_volume.unwrap_or(0)));
         let tuning = match &flags.station {
             Some(station) => Some(Tuning::Station(station.clone())),
-            None => self.tuning(name, rooms),
+            None => match self.loan(name, rooms) {
+                Some(stored) => Some(Tuning::Station(stored.loan.station)),
+                None => self.tuning(name, rooms),
+            },
         };
         let room = RoomValues::from_fn(|setting| {
             flags
@@ -345,6 +357,7 @@ pub(super) fn depends_on_stamp(key: &Key) -> bool {
     [
         (SPEAKERS, WAY_BACK),
         (SPEAKERS, LAST_STATION),
+        (SPEAKERS, LOAN),
         (STATIONS, TEMPORARY),
     ]
     .contains(&(&key.table, &key.column))

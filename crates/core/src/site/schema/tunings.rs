@@ -6,7 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{FIXED_NAME, LAST_STATION, OFF, Row, STATION, Tuning, WAY_BACK, is_name, text};
+use super::{
+    FIXED_NAME, LAST_STATION, OFF, Row, STATION, StoredLoan, Tuning, WAY_BACK, is_name, text,
+};
 use crate::site::document::Document;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Stamp, Value};
@@ -124,6 +126,22 @@ impl Row<'_> {
         rooms: &RoomTunings,
     ) -> Option<String> {
         self.latest_tuning(room, rooms)?.last_station
+    }
+
+    /// The loan that overrides [`Row::tuning`], unless somebody has moved the room since.
+    pub(in crate::site) fn loan(
+        &self,
+        room: Option<&str>,
+        rooms: &RoomTunings,
+    ) -> Option<StoredLoan> {
+        self.stored_loan()
+            .filter(|stored| stored.overrides == self.move_counter(room, rooms))
+    }
+
+    /// A number that changes whenever somebody moves the room.
+    pub(in crate::site) fn move_counter(&self, room: Option<&str>, rooms: &RoomTunings) -> u64 {
+        let latest = self.latest_tuning(room, rooms);
+        latest.map_or(0, |tuned| tuned.stamp.counter)
     }
 
     fn latest_tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuned> {
