@@ -2,7 +2,7 @@
 //!
 //! A command that hears no station cannot tell an idle site from a wrong network. The site is therefore asked before the network is blamed.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 
 use super::commands::{self, Command};
 use super::io::print_report;
@@ -14,6 +14,7 @@ use crate::base::error::AppError;
 use crate::features::site::commands::fetch;
 use crate::features::site::report::Report;
 use crate::features::site::routes::SITE;
+use crate::features::site::routes::rooms::Tune;
 use crate::features::timetable::commands::status::{idle_advice, idle_status};
 use crate::network::client::CommandClient;
 use crate::network::target::Target;
@@ -45,9 +46,11 @@ pub(super) fn of(
 ) -> Result<(), Failure> {
     // The target is kept, because a passphrase that is typed or piped can be read only once.
     let used = OnceCell::<Target>::new();
+    let is_room_asleep = Cell::new(false);
     let target = || match used.get() {
         Some(target) => Ok(target.clone()),
-        None => find_target(command, source).map(|target| used.get_or_init(|| target).clone()),
+        None => find_target(command, source, &is_room_asleep)
+            .map(|target| used.get_or_init(|| target).clone()),
     };
     let typed_name = command.common().name.as_deref();
     if let Some(name) = typed_name.filter(|_| source("name") == Source::Typed)
@@ -56,6 +59,9 @@ pub(super) fn of(
         check_name(name, command, &target()?)?;
     }
     let Err(error) = commands::run(command, source, &target, verbose, console) else {
+        if is_room_asleep.get() {
+            wake_room(command, &target()?)?;
+        }
         return Ok(());
     };
     let mut message = error.to_string();
@@ -81,14 +87,45 @@ pub(super) fn of(
     })
 }
 
-/// The command's target, with the station of `--room` if that was given.
-fn find_target(command: &Command, source: &dyn Fn(&str) -> Source) -> Result<Target, AppError> {
+/// The command's target, with the station of `--room` if that was given. It notes whether that room is asleep.
+fn find_target(
+    command: &Command,
+    source: &dyn Fn(&str) -> Source,
+    is_room_asleep: &Cell<bool>,
+) -> Result<Target, AppError> {
     let mut target = commands::target(command, source)?;
     if let Some(room) = command.room().and_then(|room| room.name.as_deref()) {
         let report = fetch_site(command, &target)?;
         target.station = room_choice::station_of(room, &report)?;
+        is_room_asleep.set(
+            report
+                .rooms
+                .iter()
+                .any(|known| known.asleep && known.is_called(room)),
+        );
     }
     Ok(target)
+}
+
+/// Wakes the room of `--room` if the command has started music for it. The station cannot tell which of its rooms was meant.
+fn wake_room(command: &Command, target: &Target) -> Result<(), AppError> {
+    let starts_music = matches!(command, Command::Play(_) | Command::Add(_));
+    if let Some(room) = command
+        .room()
+        .and_then(|room| room.name.clone())
+        .filter(|_| starts_music)
+    {
+        let turn_on = Tune {
+            room,
+            station: None,
+            off: Some(false),
+            temporary: false,
+            temporary_station: None,
+        };
+        let mut transport = side_transport(command.common(), target)?;
+        CommandClient::new(&mut transport, &mut NoConsole).command(&turn_on)?;
+    }
+    Ok(())
 }
 
 /// Refuses a `--name` that names a room on another station. Without a site, there is no such room.

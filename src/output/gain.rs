@@ -29,8 +29,19 @@ impl Gain {
 
     /// Starts a ramp to a new volume.
     pub(crate) fn set(&mut self, volume: Volume) {
-        self.target = factor(volume);
-        self.step = (self.target - self.current).abs() / RAMP;
+        self.set_factor(factor(volume));
+    }
+
+    /// Starts a ramp to a new gain.
+    pub(crate) fn set_factor(&mut self, target: f32) {
+        self.target = target;
+        // A smaller step could be lost in rounding, so that the ramp would never end.
+        self.step = ((target - self.current).abs() / RAMP).max(2.0 * f32::EPSILON);
+    }
+
+    /// Ends the ramp at once, which is inaudible while nothing plays.
+    pub(crate) fn settle(&mut self) {
+        self.current = self.target;
     }
 
     /// The gain after the last sample.

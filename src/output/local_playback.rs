@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::device::listing::{Device, Lister};
 use super::device::sound::DeviceChoice;
 use super::external_rtp::ExternalDecoder;
+use super::fades::Levels;
 use super::frame_decoder::FrameDecoder;
 use super::speaker::{ClipPlayer, Speaker, SpeakerState};
 use super::writer::{Output, OutputConfig};
@@ -46,6 +47,8 @@ pub(crate) struct LocalPlayback {
     lister: Lister,
     /// Stores the volume for the next run.
     memory: Option<RoomMemory>,
+    volume: Volume,
+    levels: Levels,
 }
 
 impl LocalPlayback {
@@ -70,7 +73,17 @@ impl LocalPlayback {
             has_chosen_device: false,
             lister: Lister::default(),
             memory,
+            volume,
+            levels: Levels::PLAIN,
         })
+    }
+
+    fn update_volume(&mut self) {
+        let percent = self.levels.percent.unwrap_or(self.volume.percent);
+        self.output.set_volume(Volume {
+            percent,
+            ..self.volume
+        });
     }
 
     fn update_budget(&mut self, selector: &StationSelector) {
@@ -81,8 +94,19 @@ impl LocalPlayback {
 }
 
 impl Speaker for LocalPlayback {
+    fn set_levels(&mut self, levels: Levels) {
+        let before = std::mem::replace(&mut self.levels, levels);
+        if before.percent != levels.percent {
+            self.update_volume();
+        }
+        if before.music != levels.music {
+            self.output.set_music_gain(levels.music);
+        }
+    }
+
     fn set_volume(&mut self, volume: Volume) {
-        self.output.set_volume(volume);
+        self.volume = volume;
+        self.update_volume();
         if let Some(memory) = &mut self.memory {
             memory.keep(volume);
         }

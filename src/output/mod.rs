@@ -6,6 +6,7 @@ pub(crate) mod amplifier;
 pub(crate) mod clip_mixer;
 pub mod device;
 pub(crate) mod external_rtp;
+pub(crate) mod fades;
 pub(crate) mod frame_decoder;
 pub(crate) mod gain;
 pub(crate) mod local_playback;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::device::desktop::Silence;
 use super::device::feed::InStep;
 use super::device::listing::Device;
+use super::fades::Levels;
 use crate::api::request::Reply;
 use crate::base::error::AppError;
 use crate::reporting::notice::Notice;
@@ -79,6 +80,8 @@ pub(crate) trait Speaker: ClipPlayer {
     fn has_clip(&self) -> bool;
     /// Changes the volume, and stores it for the next run.
     fn set_volume(&mut self, volume: Volume);
+    /// Applies the levels of the room's fades, which are not stored.
+    fn set_levels(&mut self, levels: Levels);
     /// Applies the room's settings that shape the sound, such as its channel and its device.
     fn set_room(&mut self, settings: &Settings);
     /// Answers `reply` with the sound devices that the site can choose, without waiting for the system.

@@ -15,4 +15,5 @@ pub mod request;
 pub(crate) mod routes;
 pub(crate) mod service;
 pub mod settings;
+pub(crate) mod sleep;
 pub(crate) mod unused_stations;

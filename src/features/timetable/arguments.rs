@@ -26,6 +26,9 @@ pub(crate) struct RuleFields {
     pub(crate) play_kind: Option<String>,
     /// The volume, in per cent.
     pub(crate) volume: Option<u16>,
+    /// How long the music takes to rise from silence, or a volume alone to arrive: up to an hour, as in `45s` or `2m`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ramp: Option<String>,
     /// Whether the music plays in random order.
     #[serde(default)]
     pub(crate) shuffle: bool,
@@ -51,7 +54,9 @@ impl RuleFields {
             "-" | "–" => "",
             name => name,
         });
+        let ramp = self.ramp.as_deref().map(str::parse).transpose()?;
         let rule = |action, station: Option<&str>| Rule {
+            ramp,
             rooms: self.rooms.iter().map(|room| room.trim().into()).collect(),
             station: station.map(Into::into),
             label: self.label.as_deref().unwrap_or_default().trim().into(),
@@ -76,11 +81,9 @@ impl RuleFields {
             (Some(sound), None, None) => vec![rule(Action::Announce(sound.trim().into()), station)],
             (None, Some(music), None) => vec![play(music)],
             (None, None, Some(percent)) => vec![rule(Action::Volume(percent), station)],
-            // The volume is meant for the rooms that play the music.
-            (None, Some(music), Some(percent)) => vec![
-                play(music),
-                rule(Action::Volume(percent), station.or(Some(""))),
-            ],
+            (None, Some(music), Some(percent)) => {
+                vec![play(music), play(music).with_volume(percent)]
+            }
             (None, None, None) => {
                 return Err(invalid("a rule needs one of announce, play and volume"));
             }

@@ -191,7 +191,7 @@ pub(crate) fn of_pending_music(
     let Action::Play { music, .. } = &rule.action else {
         return None;
     };
-    let station = rule.station.as_deref().unwrap_or_default();
+    let station = &*rule.music_station()?;
     let rooms = list(view.rooms_on(station).map(Room::name));
     let place = rooms
         .map(|rooms| format!(" in {rooms}"))

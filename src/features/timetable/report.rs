@@ -90,6 +90,9 @@ pub(crate) struct Rule {
     pub(crate) play_kind: Option<String>,
     /// Its volume, in per cent.
     pub(crate) volume: Option<u16>,
+    /// How long its music takes to rise from silence, or its volume to arrive, as in `45s` or `2m`; left out if it has no ramp.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ramp: Option<String>,
     /// Whether the music plays in random order.
     pub(crate) shuffle: bool,
     /// The rooms that it addresses; empty for all.
@@ -308,6 +311,7 @@ impl Rule {
         let mut shown = Rule {
             id: rule.id.to_string(),
             when: rule.when.to_string(),
+            ramp: rule.ramp.map(|ramp| ramp.to_string()),
             rooms: rule.rooms.clone(),
             station: rule.station.clone(),
             label: rule.label.clone(),

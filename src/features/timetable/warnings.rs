@@ -2,10 +2,23 @@
 
 use super::situation::Situation;
 use crate::reporting::monitor::problem::list;
+use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::{DayType, Rule, RuleId, Times, Timetable};
 
 /// A warning about a new rule whose effect may surprise its author.
 pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
+    let mut tied = situation
+        .view
+        .speakers()
+        .filter(|one| one.info.fixed.station);
+    if rule.music().is_some()
+        && let Some(speaker) = tied.find(|one| rule.addresses(&one.name, one.info.id, None))
+    {
+        return Some(format!(
+            "{} will not play this, because its own computer decides its station; run it with listen, and without --station",
+            sanitize(&speaker.name)
+        ));
+    }
     let hours = match rule.when.times() {
         Times::At(at) => [at.hour(); 2],
         Times::Span(start, end) | Times::Every(start, end, _) => [start.hour(), end.hour()],

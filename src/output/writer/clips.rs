@@ -10,6 +10,7 @@ use super::alarm::Alarm;
 use super::{Output, Sink};
 use crate::output::clip_mixer::{ClipMixer, FADE_DOWN};
 use crate::output::device::feed::Due;
+use crate::output::gain::Gain;
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_timetable::alarm::Repeats;
 use lanradio_wire::site::Channel;
@@ -27,6 +28,8 @@ const SEAMLESS_US: u64 = 100;
 /// An output's clips and alarm, and its write position.
 pub(super) struct Clips {
     mixer: ClipMixer,
+    /// Applies to the music before the clips are mixed into it.
+    music_gain: Gain,
     alarm: Option<Box<Alarm>>,
     /// The alarm has replaced the music, so the music must fade in when it resumes.
     has_cut_music: bool,
@@ -53,6 +56,7 @@ impl Clips {
     pub(super) fn new() -> Clips {
         Clips {
             mixer: ClipMixer::new(),
+            music_gain: Gain::new(100),
             alarm: None,
             has_cut_music: false,
             flow: Flow::Nowhere,
@@ -154,6 +158,14 @@ impl Output {
         &mut self.clips.mixer
     }
 
+    /// Changes the gain of the music, but not of clips and the alarm.
+    pub(crate) fn set_music_gain(&mut self, gain: f32) {
+        self.clips.music_gain.set_factor(gain);
+        if self.clips.flow != Flow::Music {
+            self.clips.music_gain.settle();
+        }
+    }
+
     /// Sets when a clip plays, and its length if that is known. Music that a sound device has already queued is ducked too.
     pub(crate) fn schedule_clip(&mut self, id: TrackId, clock: ClockMap, frames: Option<u64>) {
         let clips = &mut self.clips;
@@ -234,6 +246,7 @@ impl Output {
 
     /// Mixes the clips into a block of music. Returns false if filler has taken the block's place.
     pub(super) fn mix_clips(&mut self, samples: &mut [f32; FRAME_VALUES], due: Due) -> bool {
+        self.clips.music_gain.apply(samples);
         if self.clips.flow != Flow::Music {
             if self.clips.alarm.is_some() || due.at + FRAME / 2 < self.clips.filled_until {
                 return false;
@@ -369,6 +382,20 @@ mod tests {
         assert_eq!(file.fade_lead(), FADE_DOWN);
         run(&mut file, 100..200, false);
         assert_eq!(file.fade_lead(), Duration::ZERO);
+    }
+
+    #[test]
+    fn music_gain_silences_the_music_from_its_first_block_but_not_a_clip() {
+        let loudest = |gain, has_music| {
+            let (mut file, blocks) = file();
+            file.set_music_gain(gain);
+            run(&mut file, 0..4_000, has_music);
+            let [left, right] = channels(&blocks);
+            (peak(&left, 0..500), right.into_iter().max().unwrap())
+        };
+        let (music, clip) = loudest(0.0, true);
+        assert_eq!(music, 0);
+        assert!(clip.abs_diff(loudest(1.0, false).1) < 100, "{clip}");
     }
 
     #[test]

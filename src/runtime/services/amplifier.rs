@@ -45,8 +45,9 @@ impl<P: Platform> Services<P> {
     fn has_sound(&self) -> bool {
         let selector = self.participant.member.engine.selector();
         let has_frames = |player: &Player| !player.is_resting() && player.buffered_frames() > 0;
-        let has_input = selector.player().is_some_and(has_frames)
-            || !selector.foreign().held().is_zero()
+        let has_music =
+            selector.player().is_some_and(has_frames) || !selector.foreign().held().is_zero();
+        let has_input = (has_music && !self.fades.is_asleep(self.now()))
             || self.announce.has_incoming_clip()
             || self.speaker.as_ref().is_some_and(|one| one.has_clip());
         let speaker = self.site.presence().speaker;

@@ -7,13 +7,14 @@ use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::role::Me;
 use crate::features::announce::request::ClipCall;
-use crate::features::library::request::{PickCall, WithdrawalCall};
-use crate::features::site::access;
+use crate::features::library::request::{PickCall, When, WithdrawalCall};
 use crate::features::site::request::{ForwardCall, SiteCall};
+use crate::features::site::{access, sleep};
 use crate::features::station::music_source::wishes;
 use crate::features::station::request::StationCall;
 use crate::features::timetable::request::TimetableCall;
 use crate::network::transport::Platform;
+use lanradio_wire::command::Change;
 
 impl<P: Platform> Services<P> {
     /// Handles a client's request.
@@ -48,6 +49,11 @@ impl<P: Platform> Services<P> {
         }
         let now = self.now();
         self.unused_stations.handle_use(&self.site, now);
+        if let PickCall::Enqueue(call) = &call
+            && matches!(call.request.when, When::Now | When::Replace)
+        {
+            sleep::wake_for_new_music(&mut self.site, now);
+        }
         self.picks
             .handle_call(call, &mut self.participant, &self.site, now);
     }
@@ -161,6 +167,11 @@ impl<P: Platform> Services<P> {
                 return self.handle_upload_call(call, caller);
             }
             StationCall::GetOnAir(_) => self.participant.handle_streaming(now),
+            StationCall::ChangeQueue(ref call)
+                if matches!(call.request.change, Change::Resume | Change::Play(_)) =>
+            {
+                sleep::wake_for_new_music(&mut self.site, now)
+            }
             _ => {}
         }
         self.participant.member.handle_request(call, now);

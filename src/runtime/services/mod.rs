@@ -13,6 +13,7 @@
 mod amplifier;
 mod awake;
 mod dispatch;
+mod fades;
 mod health;
 mod interface;
 mod lifecycle;
@@ -33,6 +34,7 @@ use crate::features::site::ended_stations::EndedStations;
 use crate::features::site::forwarder::Forwarder;
 use crate::features::site::report::{self, Report};
 use crate::features::site::service::SiteService;
+use crate::features::site::sleep::SleepTimer;
 use crate::features::site::unused_stations::UnusedStations;
 use crate::features::station::member::Network;
 use crate::features::station::participant::Participant;
@@ -44,6 +46,7 @@ use crate::network::http_client::Fetched;
 use crate::network::target::Station;
 use crate::network::transport::{Moved, Platform, Transport};
 use crate::output::amplifier::Amplifier;
+use crate::output::fades::Fades;
 use crate::output::speaker::Speaker;
 use crate::reporting::notice::{DeviceNews, Notice};
 use crate::server::discovery::advertiser::{self, Advertiser};
@@ -74,6 +77,10 @@ pub(crate) struct Services<P> {
     library: LibraryLink,
     problems: ProblemService,
     room: RoomSettings,
+    sleep_timer: SleepTimer,
+    fades: Fades,
+    /// When the speaker next needs new levels.
+    fades_due_at: Option<Instant>,
     tuner: Tuner,
     picks: Picks,
     advertiser: Advertiser,
@@ -188,6 +195,8 @@ impl<P: Platform> Services<P> {
         self.with_timetable(TimetableService::handle_clock_timeout);
         self.flush_services();
         self.with_timetable(TimetableService::handle_timeout);
+        self.flush_services();
+        self.run_fades();
         self.flush_services();
         self.run_clips();
         self.run_amplifier();
@@ -321,6 +330,7 @@ impl<P: Platform> Services<P> {
         let deadlines = [
             self.needs_turn.then(Instant::default),
             self.tuner.poll_timeout(),
+            self.fades_due_at,
             self.resident
                 .poll_timeout()
                 .filter(|_| !self.tuner.is_moving()),

@@ -133,6 +133,8 @@ impl<P: Platform> Services<P> {
 
     /// Gives the node, the speaker and the tuner their settings.
     pub(super) fn apply_settings(&mut self, settings: Settings) {
+        self.fades.handle_volume(settings.speaker.volume.percent);
+        self.apply_levels();
         let member = &mut self.participant.member;
         self.room.apply(&settings, member, &mut self.speaker);
         self.transport
@@ -267,7 +269,11 @@ impl<P: Platform> Services<P> {
                     announce.handle_test_sound(audience, packets, reply, cx)
                 })
             }
-            timetable::Output::Volume(percent) => self.site.handle_volume_rule(percent),
+            timetable::Output::Volume(percent, ramp) => self.apply_volume_rule(percent, ramp),
+            timetable::Output::FadeOut => self.fades.fade_out(self.now()),
+            timetable::Output::FadeIn(ramp) => {
+                self.fades.fade_in(ramp, self.is_audible(), self.now())
+            }
             timetable::Output::Requests(requests) => self
                 .participant
                 .member

@@ -32,6 +32,7 @@ mod seeking;
 mod short_songs;
 mod simulation;
 mod site_library;
+mod sleep;
 mod slow_links;
 mod song_cache;
 mod status;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::days::{DayType, Days};
 use crate::refusal::{Refusal, listing};
-use crate::rule::{Action, Rule};
+use crate::rule::Rule;
 use crate::states::MAX_STATIONS;
 use crate::table::{MAX_RULES, Timetable};
 
@@ -119,10 +119,7 @@ pub(super) fn check_stations<'a>(
     staying: impl IntoIterator<Item = &'a Rule>,
     new: impl IntoIterator<Item = &'a Rule>,
 ) -> Result<(), Refusal> {
-    let station = |rule: &Rule| {
-        let name = rule.station.as_deref().unwrap_or_default();
-        matches!(rule.action, Action::Play { .. }).then(|| name.to_lowercase())
-    };
+    let station = |rule: &Rule| Some(rule.music_station()?.to_lowercase());
     let mut stations = BTreeSet::from_iter(staying.into_iter().filter_map(station));
     let allowed = stations.len().max(MAX_STATIONS);
     stations.extend(new.into_iter().filter_map(station));

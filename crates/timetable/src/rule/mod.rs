@@ -2,17 +2,20 @@
 
 mod music_kind;
 
+use std::borrow::Cow;
 use std::fmt;
 use std::mem::discriminant;
 use std::str::FromStr;
+use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::as_text::serde_as_text;
+use crate::length::Length;
 use crate::refusal::{Refusal, quoted};
 use crate::when::{Times, When};
-use lanradio_core::site::{MIN_ID_DIGITS, has_id};
+use lanradio_core::site::{MIN_ID_DIGITS, has_id, hash};
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
@@ -24,6 +27,9 @@ pub const MAX_LABEL_BYTES: usize = 100;
 /// The longest name of a sound.
 pub const MAX_SOUND_NAME_BYTES: usize = 64;
 const MAX_MUSIC_BYTES: usize = 300;
+const MAX_RAMP: Length = Length(Duration::from_secs(3600));
+/// Ends the name of the station of rules for chosen rooms, which must differ from the stations that people start for those rooms.
+const OWN_STATION: &str = " (timetable)";
 
 /// Identifies a rule for as long as it exists. It is displayed as six hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -40,6 +46,8 @@ pub struct Rule {
     pub action: Action,
     /// What its music names, if that is known. It is not part of the action, whose hash must be the same as in release 0.1.2.
     pub music_kind: Option<MusicKind>,
+    /// How long its music takes to rise from silence, or its volume to arrive.
+    pub ramp: Option<Length>,
     /// The names or IDs of the rooms that it addresses. If empty, it addresses the rooms on `station`, or else all rooms.
     pub rooms: Vec<String>,
     /// The station that it addresses. An empty name means the unnamed station, which is also where music plays if this is `None`.
@@ -95,6 +103,8 @@ struct Stored {
     /// The kind of the rule's music. It is text, so that a kind of a later release does not make the rule unreadable.
     #[serde(skip_serializing_if = "Option::is_none")]
     kind: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ramp: Option<Length>,
 }
 
 impl Rule {
@@ -105,6 +115,7 @@ impl Rule {
             when,
             action,
             music_kind: None,
+            ramp: None,
             rooms: Vec::new(),
             station: None,
             label: String::new(),
@@ -169,6 +180,21 @@ impl Rule {
         }
     }
 
+    /// The station on which it plays music, if it does. Rules for the same chosen rooms share a station of their own.
+    pub fn music_station(&self) -> Option<Cow<'_, str>> {
+        self.music()?;
+        if self.rooms.is_empty() {
+            return Some(self.station.as_deref().unwrap_or_default().into());
+        }
+        let mut rooms = self.rooms.clone();
+        rooms.sort_by_key(|room| room.to_lowercase());
+        let mut name = rooms.join(", ");
+        if name.len() + OWN_STATION.len() > MAX_NAME_BYTES {
+            name = format!("Rooms {:08x}", hash(&name.to_lowercase()) as u32);
+        }
+        Some((name + OWN_STATION).into())
+    }
+
     /// Its music as people type it: `album:Green Door`, or only the name if the kind is unknown.
     pub fn typed_music(&self) -> Option<String> {
         let music = self.music()?;
@@ -191,11 +217,27 @@ impl Rule {
         self
     }
 
-    /// The parts that determine the rule's effect: its times, action, rooms and station.
-    pub(crate) fn meaning(&self) -> (&When, &Action, &[String], Option<&str>) {
+    /// The rule that sets the volume of the rooms which play this rule's music.
+    #[must_use]
+    pub fn with_volume(&self, percent: u16) -> Rule {
+        Rule {
+            action: Action::Volume(percent),
+            music_kind: None,
+            ramp: None,
+            station: self
+                .station
+                .clone()
+                .or(self.rooms.is_empty().then(String::new)),
+            ..self.clone()
+        }
+    }
+
+    /// The parts that determine the rule's effect: its times, action, ramp, rooms and station.
+    pub(crate) fn meaning(&self) -> (&When, &Action, Option<Length>, &[String], Option<&str>) {
         (
             &self.when,
             &self.action,
+            self.ramp,
             &self.rooms,
             self.station.as_deref(),
         )
@@ -234,6 +276,7 @@ impl Rule {
             since_us: rule.since.map(Timestamp::as_microsecond),
             scheduled_us: rule.scheduled_since.map(Timestamp::as_microsecond),
             sound_row,
+            ramp: rule.ramp,
             kind: rule.music_kind.map(|kind| kind.as_str().into()),
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
@@ -263,6 +306,7 @@ impl Rule {
             when: stored.when,
             music_kind: kind.filter(|_| matches!(stored.action, Action::Play { .. })),
             action: stored.action,
+            ramp: stored.ramp,
             rooms: stored.rooms,
             station: stored.station,
             label: stored.label,
@@ -287,13 +331,33 @@ impl Rule {
                     "only a sound can repeat with \"every\"; give music or a volume one time, or a span such as 08:00-23:00",
                 );
             }
-            (Action::Play { .. }, _) if !self.rooms.is_empty() => {
+            (Action::Play { .. }, _)
+                if !self.rooms.is_empty()
+                    && self.station.as_ref().is_some_and(|name| !name.is_empty()) =>
+            {
                 return invalid(
-                    "music plays on a station, not in single rooms; name the station instead",
+                    "music plays either in chosen rooms or on a station; leave out one of them",
                 );
             }
             (Action::Play { music, .. }, _) => check_name("the music", music, MAX_MUSIC_BYTES)?,
             (Action::Volume(percent), _) => check_volume(*percent)?,
+        }
+        if self.ramp.is_some() && self.sound().is_some() {
+            return invalid("a sound cannot have a ramp; only music or a volume can");
+        }
+        if self.ramp > Some(MAX_RAMP) {
+            return invalid(&format!("use a ramp of at most {MAX_RAMP}"));
+        }
+        let span_s =
+            matches!(self.when.times(), Times::Span(..)).then(|| self.when.times().length_s());
+        if self
+            .ramp
+            .zip(span_s)
+            .is_some_and(|(ramp, span_s)| ramp.0.as_secs() > span_s as u64)
+        {
+            return invalid(
+                "the ramp is longer than the rule lasts; shorten it, or give the rule a later end",
+            );
         }
         for room in &self.rooms {
             check_name("a room's name", room, MAX_NAME_BYTES)?;
@@ -393,6 +457,51 @@ mod tests {
             assert_eq!(typed(&rule.typed_music().unwrap()), rule);
         }
         assert!(typed("genre:").check().is_err());
+    }
+
+    #[test]
+    fn rules_for_the_same_rooms_share_a_station_whose_name_fits() {
+        let station = |rooms: &[&str]| {
+            let rooms = rooms.iter().map(|room| room.to_string()).collect();
+            Rule {
+                rooms,
+                ..typed("Jazz")
+            }
+            .music_station()
+            .unwrap()
+            .into_owned()
+        };
+        assert_eq!(station(&[]), "");
+        assert_eq!(station(&["Bed", "attic"]), "attic, Bed (timetable)");
+        let long = "é".repeat(30);
+        assert!(station(&[&long]).len() <= MAX_NAME_BYTES);
+        assert_ne!(station(&[&long]), station(&[&long, "Bed"]));
+    }
+
+    #[test]
+    fn ramp_is_stored_and_must_fit_its_rule() {
+        let rule = |when: &str, ramp: &str| Rule {
+            when: when.parse().unwrap(),
+            ramp: ramp.parse().ok(),
+            ..typed("Jazz")
+        };
+        let good = rule("07:00-07:30", "2m");
+        let stored = good.to_stored(None);
+        assert_eq!(Rule::from_stored(good.id, &stored, |_| None), Some(good));
+        let action = Action::Announce("bell".into());
+        for (rule, reason) in [
+            (rule("07:00", "61m"), "at most 60m"),
+            (rule("07:00-07:10", "11m"), "longer than the rule"),
+            (
+                Rule {
+                    action,
+                    ..rule("07:00", "2m")
+                },
+                "cannot have a ramp",
+            ),
+        ] {
+            assert!(rule.check().unwrap_err().to_string().contains(reason));
+        }
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::rule::{Action, MusicKind, Rule};
 use crate::when::{Times, format_time};
 
 /// "24h" keeps the night's times unambiguous after a spreadsheet program has dropped their leading zeros.
-const HEADER: [&str; 13] = [
+const HEADER: [&str; 14] = [
     "day type",
     "days",
     "start (24h)",
@@ -22,6 +22,7 @@ const HEADER: [&str; 13] = [
     "station",
     "label",
     "enabled",
+    "ramp",
 ];
 /// Without a byte order mark, Excel assumes a legacy code page.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
@@ -29,10 +30,13 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 /// Writes a file that [`read`](super::read) turns into the same rules, except that playlists, radios and folders lose their
 /// kind. No cell can become a formula.
 pub fn write(rules: &[Rule]) -> Vec<u8> {
+    // The last column is there only if a rule needs it.
+    let has_ramps = rules.iter().any(|rule| rule.ramp.is_some());
+    let width = HEADER.len() - usize::from(!has_ramps);
     let rows = rules
         .iter()
-        .map(|rule| cells(rule).map(|cell| quoted(&escape(&cell))).join(","));
-    let lines = [HEADER.join(",")].into_iter().chain(rows);
+        .map(|rule| cells(rule).map(|cell| quoted(&escape(&cell)))[..width].join(","));
+    let lines = [HEADER[..width].join(",")].into_iter().chain(rows);
     let text: String = lines.map(|line| line + "\r\n").collect();
     [BYTE_ORDER_MARK, &text].concat().into_bytes()
 }
@@ -46,7 +50,7 @@ pub fn is_export(text: &str) -> bool {
     cells.take(2).eq(HEADER.into_iter().take(2))
 }
 
-fn cells(rule: &Rule) -> [String; 13] {
+fn cells(rule: &Rule) -> [String; 14] {
     let day_type = rule.when.day_type().map_or(ANY_TYPE, DayType::as_str);
     let days = rule.when.days().to_string();
     let (start, end) = match rule.when.times() {
@@ -95,6 +99,7 @@ fn cells(rule: &Rule) -> [String; 13] {
         station,
         &rule.label,
         yes_or_no(rule.is_enabled),
+        &rule.ramp.map(|ramp| ramp.to_string()).unwrap_or_default(),
     ]
     .map(str::to_owned)
 }

@@ -17,6 +17,7 @@ pub(super) enum Column {
     Play,
     Shuffle,
     Volume,
+    Ramp,
     Rooms,
     Station,
     Label,
@@ -28,7 +29,7 @@ pub(super) enum Column {
 }
 
 /// The headings of each kind, in English, German, French and Spanish, as [`normalised`] spells them.
-const HEADINGS: [(Column, &str); 15] = [
+const HEADINGS: [(Column, &str); 16] = [
     (
         Column::Start,
         "time,times,start,starts,begin,begins,from,at,when,bell time,bell times,ring time,time of day,\
@@ -57,6 +58,7 @@ const HEADINGS: [(Column, &str); 15] = [
     (Column::Play, "play,music,playlist,musik,musique,musica"),
     (Column::Shuffle, "shuffle"),
     (Column::Volume, "volume,lautstarke,volumen"),
+    (Column::Ramp, "ramp,fade in,rampe,rampa"),
     (
         Column::Rooms,
         "room,rooms,zone,zones,area,areas,location,where,speaker,speakers,\

@@ -235,7 +235,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Adds the rule of an entry, or two if it is a period with a bell at either end.
+    /// Adds the rule of an entry, or two if it is a period with a bell at either end, or has music and a volume.
     fn add(&mut self, row: &'a Row, days: &str, entry: &Entry) -> Result<(), String> {
         let action = self.action(row)?;
         let start = format_time(entry.start.time);
@@ -267,7 +267,16 @@ impl<'a> Reader<'a> {
             }
         };
         let rule = self.rule(row, &format!("{days} {times}"), action, &label)?;
-        self.push(row, rule, false);
+        let percent = self.table.cell(row, &Column::Volume);
+        let has_volume = rule.music().is_some() && !percent.is_empty();
+        let partner = has_volume
+            .then(|| volume(percent))
+            .transpose()?
+            .map(|percent| rule.with_volume(percent));
+        for rule in [rule].into_iter().chain(partner) {
+            rule.check().map_err(|refusal| refusal.to_string())?;
+            self.push(row, rule, false);
+        }
         Ok(())
     }
 
@@ -288,6 +297,11 @@ impl<'a> Reader<'a> {
             .map_err(|refusal: Refusal| refusal.to_string())?;
         let mut rule = Rule::new(when, action).with_typed_kind();
         rule.label = label.to_owned();
+        let ramp = Some(self.table.cell(row, &Column::Ramp)).filter(|cell| !is_blank(cell));
+        rule.ramp = ramp
+            .map(str::parse)
+            .transpose()
+            .map_err(|refusal: Refusal| refusal.to_string())?;
         rule.station = match self.table.cell(row, &Column::Station) {
             "" => None,
             UNNAMED_STATION => Some(String::new()),
@@ -331,14 +345,12 @@ impl<'a> Reader<'a> {
                 ))
             }
             [sound, "", ""] => Ok(Action::Announce(sound.to_owned())),
-            ["", music, ""] => Ok(Action::Play {
+            ["", "", percent] => volume(percent).map(Action::Volume),
+            ["", music, _] => Ok(Action::Play {
                 music: music.to_owned(),
                 shuffle,
             }),
-            ["", "", percent] => volume(percent).map(Action::Volume),
-            _ => Err(
-                "a row can have only one of sound, play and volume; write a row for each".into(),
-            ),
+            _ => Err("only one of sound and play can be filled in, and a sound has no volume; write a row for each".into()),
         }
     }
 

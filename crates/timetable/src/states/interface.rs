@@ -1,12 +1,34 @@
 //! The inputs and outputs of [`States`](super::States).
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 
 use crate::RuleId;
 use crate::rule::MusicKind;
-use lanradio_core::site::{Document, Saved};
+use lanradio_core::site::{Document, Loan, Saved};
 use lanradio_wire::NodeId;
 use lanradio_wire::site::{Key, Presence, Value};
+
+/// How long a room takes for a change of its volume or its station that the timetable makes.
+pub const FADE: Duration = Duration::from_secs(4);
+
+/// The timing of a gradual change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ramp {
+    /// How long the whole change takes.
+    pub length: Duration,
+    /// How much of that has passed.
+    pub elapsed: Duration,
+}
+
+impl Ramp {
+    /// The ramp of a rule that has none of its own.
+    pub const SHORT: Ramp = Ramp {
+        length: FADE,
+        elapsed: Duration::ZERO,
+    };
+}
 
 /// What a node knows of its site and its station.
 pub struct Surroundings<'a> {
@@ -48,6 +70,16 @@ pub struct Hours {
 pub enum Output {
     /// Set this room's volume, in per cent, and leave it muted if it is.
     Volume(u16),
+    /// The same, over a ramp that the rule has chosen.
+    RampVolume(u16, Ramp),
+    /// Silence this room's music within [`FADE`], until the next [`Output::FadeIn`].
+    FadeOut,
+    /// Raise this room's music from silence.
+    FadeIn(Ramp),
+    /// Lend this node's speaker to the station of a rule, or return it.
+    Lend(Option<Loan>),
+    /// Wake this room if it is asleep.
+    Wake,
     /// Replace a station's queue with a loop of this music, and report the result.
     Play {
         /// The station's name, which is empty for the unnamed station.

@@ -4,13 +4,14 @@
 //! until the next boundary. `docs/reference/timetable-details.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`, `source`: what the document remembers
-//! * `volume`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
+//! * `volume`, `room_music`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
 
 mod holding;
 mod interface;
 mod music;
 mod records;
 mod returns;
+mod room_music;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -25,15 +26,16 @@ use jiff::Timestamp;
 
 use crate::clock::SiteTime;
 pub use crate::rule::MusicKind;
-use crate::{Action, RuleId, Timetable};
-pub use interface::{Failure, Hours, Output, Surroundings};
+use crate::{Action, Rule, RuleId, Timetable};
+pub use interface::{FADE, Failure, Hours, Output, Ramp, Surroundings};
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
-use music::{Station, station_of};
+use music::Station;
 pub use records::{Fate, ShuffledLoop};
 use returns::Returns;
 pub use returns::{has_opening_hours, way_back};
+use room_music::RoomMusic;
 pub use source::Source;
 use tracker::Snapshot;
 use volume::RoomVolume;
@@ -47,6 +49,7 @@ pub const MAX_STATIONS: usize = 128;
 pub struct States {
     table: Arc<Timetable>,
     volume: RoomVolume,
+    room_music: RoomMusic,
     stations: Vec<Station>,
     returns: Returns,
     /// `None` while there is no scheduled music or volume.
@@ -119,18 +122,24 @@ impl States {
         let document = surroundings.document;
         self.returns
             .advance(&self.stations, document, time, now, &mut self.outputs);
+        self.room_music
+            .advance(rules, &self.stations, surroundings, now, &mut self.outputs);
+        has_rules |= self.room_music.poll_timeout().is_some();
         self.has_new_input = false;
         self.has_resumed = false;
         let known = self.stations.iter().map(Station::known_for);
         let ends = known
-            .chain([self.volume.known_for()])
+            .chain([self.volume.known_for(), self.room_music.known_for()])
             .flatten()
             .map(|known| known.end);
         let turns = self.stations.iter().filter_map(Station::poll_timeout);
         self.idle = has_rules.then(|| Idle {
             revision: surroundings.revision,
             times: time..ends.fold(Timestamp::MAX, Timestamp::min),
-            until: turns.chain(self.returns.poll_timeout()).min(),
+            until: turns
+                .chain(self.returns.poll_timeout())
+                .chain(self.room_music.poll_timeout())
+                .min(),
         });
     }
 
@@ -217,10 +226,10 @@ impl States {
     /// Rebuilds the list of stations. Disabled rules count too, so that a station notices when one is enabled. A station whose
     /// last rule is gone stays until it has ended that rule's span.
     fn list_stations(&mut self) {
-        let names = self.table.rules.iter().filter_map(station_of);
-        let names: BTreeSet<&str> = names.collect();
+        let names = self.table.rules.iter().filter_map(Rule::music_station);
+        let names = BTreeSet::from_iter(names);
         let mut earlier = std::mem::take(&mut self.stations);
-        for name in names {
+        for name in &names {
             let is_named = |station: &Station| station.is(Some(name));
             if self.stations.len() < MAX_STATIONS && !self.stations.iter().any(is_named) {
                 let known = earlier.iter().position(is_named);

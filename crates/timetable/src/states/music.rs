@@ -109,8 +109,13 @@ impl Station {
         self.tracker.state().map(|state| state.boundary)
     }
 
+    /// The state whose music holds; `None` outside the opening hours.
+    pub(super) fn open_state(&self) -> Option<&State> {
+        self.tracker.state().filter(|state| state.action.is_some())
+    }
+
     pub(super) fn hours(&self, document: &Document) -> Hours {
-        let open = self.tracker.state().filter(|state| state.action.is_some());
+        let open = self.open_state();
         let mark = self
             .tracker
             .mark()
@@ -424,12 +429,8 @@ impl Station {
     }
 }
 
-/// The station on which a rule plays music, if it does.
-pub(super) fn station_of(rule: &Rule) -> Option<&str> {
-    matches!(rule.action, Action::Play { .. }).then(|| rule.station.as_deref().unwrap_or_default())
-}
-
 /// Whether a rule plays music on this station.
 pub(super) fn plays_on(rule: &Rule, station: &str) -> bool {
-    station_of(rule).is_some_and(|name| is_same_name(name, station))
+    rule.music_station()
+        .is_some_and(|name| is_same_name(&name, station))
 }

@@ -4,10 +4,12 @@
 //! again. Neither does removing a rule, unless that ends its span.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::holding::{State, holding, is_far_ahead, next_boundary};
+use super::interface::Ramp;
 use super::records::Mark;
 use crate::{Rule, Timetable};
 
@@ -53,6 +55,15 @@ enum Cause {
     Continuation,
     /// The previous rule is gone and has left nothing to end, or it still holds from a different boundary. Nothing is applied.
     Harmless,
+}
+
+impl Snapshot<'_> {
+    /// The ramp of a state's rule, unless it is over. A room that starts late, as after a power cut, joins at the level of the others.
+    pub(super) fn ramp_of(self, state: &State) -> Option<Ramp> {
+        let length = self.table.rule(state.rule)?.ramp?.0;
+        let elapsed = Duration::try_from(self.time.duration_since(state.at)).unwrap_or_default();
+        (state.action.is_some() && elapsed < length).then_some(Ramp { length, elapsed })
+    }
 }
 
 impl Tracker {

@@ -59,7 +59,7 @@ impl RoomVolume {
         }
         let earlier = self.tracker.mark();
         if !self.tracker.is_early(time) {
-            self.apply(speaker.volume.percent, was_running, time, outputs);
+            self.apply(speaker.volume.percent, was_running, rules, outputs);
         }
         if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
             && surroundings.keeps_volume
@@ -72,9 +72,10 @@ impl RoomVolume {
         &mut self,
         current: u16,
         was_running: bool,
-        time: Timestamp,
+        rules: Snapshot<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
+        let time = rules.time;
         let is_due = self.tracker.is_due(time);
         let before = self
             .tracker
@@ -97,7 +98,11 @@ impl RoomVolume {
         if let Some(percent) = percent {
             let rule = state.rule;
             let is_end = state.action.is_none();
-            outputs.extend([Output::Volume(percent), Output::Applied { rule, is_end }]);
+            let change = match rules.ramp_of(&state) {
+                Some(ramp) => Output::RampVolume(percent, ramp),
+                None => Output::Volume(percent),
+            };
+            outputs.extend([change, Output::Applied { rule, is_end }]);
         }
         let returns_to = state.is_span.then(|| before.unwrap_or(current).into());
         self.tracker.handle_applied(&state, returns_to, time);

@@ -25,6 +25,7 @@ const PARTS: [(&str, CopyPart); 5] = [
     ("do", |from, to| {
         to.action = from.action.clone();
         to.music_kind = from.music_kind;
+        to.ramp = from.ramp;
     }),
     ("where", |from, to| {
         to.rooms.clone_from(&from.rooms);
@@ -42,7 +43,7 @@ pub(crate) struct RuleRows<'a> {
     playlists: Renames,
 }
 
-/// The generation of each of a rule's rooms, or of its playlist. It is stored only if one is above 0.
+/// The generation of a rule's playlist, and then of each of its rooms. It is stored only if one is above 0.
 #[derive(Default, Deserialize)]
 struct Generations {
     generations: Vec<u32>,
@@ -169,16 +170,14 @@ impl<'a> RuleRows<'a> {
 
     /// The names in a rule that follow renames.
     fn references<'r>(&self, rule: &'r mut Rule) -> Vec<(&'r mut String, &Renames)> {
-        match (&mut rule.action, rule.music_kind) {
+        let playlist = match (&mut rule.action, rule.music_kind) {
             (Action::Play { music, .. }, Some(MusicKind::Playlist)) => {
-                vec![(music, &self.playlists)]
+                Some((music, &self.playlists))
             }
-            _ => rule
-                .rooms
-                .iter_mut()
-                .map(|room| (room, &self.rooms))
-                .collect(),
-        }
+            _ => None,
+        };
+        let rooms = rule.rooms.iter_mut().map(|room| (room, &self.rooms));
+        playlist.into_iter().chain(rooms).collect()
     }
 }
 

@@ -78,8 +78,17 @@ fn row(room: &Room, speaker: &Speaker) -> Row {
         room.station.as_deref().unwrap_or(UNNAMED)
     };
     let lifetime = if room.temporary { " (temporary)" } else { "" };
+    let sleep = match room.sleep_minutes {
+        Some(minutes) => format!(" (sleeps in {minutes} min)"),
+        None if room.asleep => " (asleep)".into(),
+        None => String::new(),
+    };
     let values = &speaker.settings.0;
-    let mut cells = vec![sanitize(&room.name), sanitize(station) + lifetime, volume];
+    let mut cells = vec![
+        sanitize(&room.name),
+        sanitize(station) + lifetime + &sleep,
+        volume,
+    ];
     cells.extend(setting_columns().map(|setting| to_text(setting, &values.or_default(setting))));
     cells.extend([
         sanitize(&speaker.id).chars().take(ID_DIGITS).collect(),

@@ -12,7 +12,7 @@ use crate::api::endpoint::UNNAMED;
 use crate::api::page_url;
 use crate::reporting::monitor::problem::Problem;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
-use lanradio_core::site::{self, Change, Document, Kind, Site, SpeakerView, View};
+use lanradio_core::site::{self, Change, Document, Kind, Site, Sleep, SpeakerView, View};
 use lanradio_core::station::directory::Directory;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::at_port;
@@ -135,6 +135,10 @@ pub struct Room {
     pub volume_percent: Option<u16>,
     /// Whether it is muted.
     pub muted: bool,
+    /// The minutes until its sleep timer ends, rounded up; `None` if no timer is running.
+    pub sleep_minutes: Option<u64>,
+    /// Whether its sleep timer has ended, so that it plays no music.
+    pub asleep: bool,
     /// True while an announcement to chosen rooms is playing or waiting in it. Otherwise it is left out.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub announcement: bool,
@@ -299,7 +303,8 @@ impl Report {
             .iter_mut()
             .zip(view.rooms.iter().map(site::Room::main))
         {
-            room.temporary = main.is_away && main.home.as_deref().is_some_and(&has_opening_hours);
+            room.temporary = main.is_lent
+                || main.is_away && main.home.as_deref().is_some_and(&has_opening_hours);
         }
     }
 
@@ -313,8 +318,14 @@ impl Report {
             });
         }
         for (room, known) in self.rooms.iter_mut().zip(&view.rooms) {
-            let home = known.main().home.as_deref().filter(|_| room.temporary);
-            room.returns_at = home.and_then(|home| hours_of(home)?.until);
+            let main = known.main();
+            let deciding = if main.is_lent {
+                &main.station
+            } else {
+                &main.home
+            };
+            let deciding = deciding.as_deref().filter(|_| room.temporary);
+            room.returns_at = deciding.and_then(|station| hours_of(station)?.until);
         }
     }
 
@@ -363,6 +374,11 @@ impl Room {
                 .all(|speaker| !speaker.info.fixed.station),
             volume_percent: Some(main.info.volume.percent),
             muted: main.info.volume.is_muted,
+            sleep_minutes: match main.sleep {
+                Sleep::After(left) => Some(left.as_secs().div_ceil(60)),
+                Sleep::Awake | Sleep::Asleep => None,
+            },
+            asleep: main.sleep == Sleep::Asleep,
             announcement: room.speakers.iter().any(|speaker| speaker.has_announcement),
             speakers: room
                 .speakers

@@ -11,6 +11,7 @@ use crate::api::request::Done;
 use crate::api::volume::VolumeFields;
 use crate::features::site::request::{EditSite, MoveTemporarily, TestSound};
 use lanradio_core::site::{Edit, Move};
+use lanradio_timetable::Length;
 
 /// The values of the site's commands. Unlike a name, a channel or a device, none of them could select a target.
 pub(super) const VALUES: Ignored = Ignored::Any(&[
@@ -42,6 +43,7 @@ commands! {
     ROOMS;
     "/api/v1/site/tune" => Tune,
     "/api/v1/site/volume" => SetRoomVolume,
+    "/api/v1/site/sleep" => SetSleepTimer,
     "/api/v1/site/rename" => RenameRoom,
     "/api/v1/site/remove" => RemoveRoom,
     "/api/v1/site/test-sound" => PlayChime,
@@ -132,6 +134,36 @@ impl Command for SetRoomVolume {
 
     fn fields() -> Vec<&'static str> {
         [&["room", "station", "all"], fields_of::<VolumeFields>()].concat()
+    }
+}
+
+/// Set or cancel a room's sleep timer.
+///
+/// When the timer ends, the room's music fades out. Bells and the alarm still sound there.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SetSleepTimer {
+    /// A room's name or id.
+    pub(crate) room: String,
+    /// How long the room plays on: up to 12 hours, as in `45s`, `30m` or `1h30m`. `off` cancels the timer, and wakes the room.
+    #[cfg_attr(test, schemars(example = &"30m"))]
+    pub(crate) after: String,
+}
+
+impl Command for SetSleepTimer {
+    type Request = EditSite;
+    type Response = Done;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
+        let timer = match self.after.as_str() {
+            "off" => None,
+            text => Some(
+                text.parse::<Length>()
+                    .map_err(|why| invalid(why.to_string()))?
+                    .0,
+            ),
+        };
+        apply(&cx, Edit::Sleep(self.room, timer)).await
     }
 }
 

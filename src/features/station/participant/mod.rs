@@ -354,6 +354,11 @@ impl Participant {
             .is_some_and(|reason| reason != EndReason::Stopped)
     }
 
+    /// Whether the station's music was stopped or has played to its end, as opposed to being lost.
+    pub(crate) fn has_music_ended(&self) -> bool {
+        matches!(self.end_reason, Some(EndReason::Stopped | EndReason::Ended))
+    }
+
     /// Whether the node may move to another multicast group.
     pub(crate) fn may_retune(&self) -> bool {
         matches!(self.role, Role::Listen { .. }) && self.member.engine.node().term().is_none()

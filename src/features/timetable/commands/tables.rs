@@ -235,12 +235,14 @@ fn agenda(name: &str, day: &Day, report: &Report, limit: usize) -> String {
 fn action(rule: &Rule, edge: Edge) -> String {
     let kind = rule.play_kind.as_ref().map(|kind| format!(" ({kind})"));
     let kind = kind.unwrap_or_default();
+    let ramp = rule.ramp.as_ref().map(|ramp| format!(", ramp {ramp}"));
+    let ramp = ramp.unwrap_or_default();
     match (&rule.announce, &rule.play, edge) {
         (Some(sound), ..) => format!("announce {sound}"),
-        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}{kind}"),
-        (_, Some(music), Edge::Start) => format!("play {music}{kind}"),
+        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}{kind}{ramp}"),
+        (_, Some(music), Edge::Start) => format!("play {music}{kind}{ramp}"),
         (_, Some(music), Edge::End) => format!("end of {music}"),
-        (.., Edge::Start) => format!("volume {} %", rule.volume.unwrap_or_default()),
+        (.., Edge::Start) => format!("volume {} %{ramp}", rule.volume.unwrap_or_default()),
         (.., Edge::End) => format!("end of volume {} %", rule.volume.unwrap_or_default()),
     }
 }

@@ -13,6 +13,7 @@ use lanradio_core::clips::Audience;
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
 use lanradio_core::station::planner::TimetableRequests;
+use lanradio_timetable::states::Ramp;
 use lanradio_wire::site::time::Source;
 use lanradio_wire::time::Instant;
 
@@ -62,8 +63,12 @@ pub(crate) enum Output {
     Announce(Audience, Vec<Vec<u8>>, Reply<()>),
     /// The same, but respond only once their sound devices have opened.
     TestSound(Audience, Vec<Vec<u8>>, Reply<()>),
-    /// Set this room's volume, in per cent.
-    Volume(u16),
+    /// Set this room's volume, in per cent, with the ramp that the rule has chosen.
+    Volume(u16, Option<Ramp>),
+    /// Silence this room's music, until the next [`Output::FadeIn`].
+    FadeOut,
+    /// Raise this room's music from silence.
+    FadeIn(Ramp),
     /// While leading, shuffle and trim the songs of these requests.
     Requests(TimetableRequests),
     /// Make this request to another node, and pass the result to `handle_fetched`.

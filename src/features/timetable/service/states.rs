@@ -12,12 +12,14 @@ use crate::api::command::Routed;
 use crate::api::endpoint::with_id;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
+use crate::features::site::edits::NO_TICKET;
 use crate::features::site::request::ForwardCommand;
+use crate::features::site::sleep;
 use crate::features::station::participant::symptoms::is_unplayable;
 use crate::features::station::request::ChangeQueue;
 use crate::features::station::routes::commands::Pause;
 use crate::reporting::notice::{Notice, TimetableNotice};
-use lanradio_core::site::Site;
+use lanradio_core::site::{Edit, Site};
 use lanradio_core::station::Node;
 use lanradio_core::station::planner::TimetableRequests;
 use lanradio_core::station::queue::RequestId;
@@ -207,7 +209,27 @@ impl States {
     ) {
         let now = cx.now();
         match output {
-            states::Output::Volume(percent) => outputs.push_back(Output::Volume(percent)),
+            states::Output::Volume(percent) => outputs.push_back(Output::Volume(percent, None)),
+            states::Output::RampVolume(percent, ramp) => {
+                outputs.push_back(Output::Volume(percent, Some(ramp)))
+            }
+            states::Output::FadeOut => outputs.push_back(Output::FadeOut),
+            states::Output::FadeIn(ramp) => outputs.push_back(Output::FadeIn(ramp)),
+            states::Output::Wake => sleep::wake(cx.site),
+            states::Output::Lend(loan) => {
+                if let Some(speaker) = cx.site.presence().speaker
+                    && let Err(refusal) = cx.site.handle_edit(
+                        NO_TICKET,
+                        Edit::Lend(speaker.id.to_string(), loan),
+                        now,
+                    )
+                {
+                    outputs.push_back(
+                        Notice::Warning(format!("the timetable cannot move this room: {refusal}"))
+                            .into(),
+                    );
+                }
+            }
             states::Output::Play {
                 station,
                 music,

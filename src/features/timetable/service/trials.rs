@@ -147,7 +147,7 @@ pub(super) fn try_music(
     site: &mut Site,
 ) -> Result<EnqueueAt, RequestError> {
     let name = Name::of(rule).ok_or(RequestError::Internal("this rule plays no music"))?;
-    let station = rule.station.as_deref().unwrap_or_default();
+    let station = &*rule.music_station().unwrap_or_default();
     let shuffle = matches!(rule.action, Action::Play { shuffle: true, .. });
     let request = music.replacement(station, &name, shuffle, number, &site.saved())?;
     if shuffle {

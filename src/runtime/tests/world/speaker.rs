@@ -14,6 +14,7 @@ use crate::features::timetable::service::SoundEncoder;
 use crate::features::timetable::sounds::Packets;
 use crate::features::timetable::sounds::built_in::BuiltIn;
 use crate::output::device::listing::Device;
+use crate::output::fades::Levels;
 use crate::output::speaker::{ClipPlayer, Speaker, SpeakerState};
 use crate::reporting::notice::Notice;
 use crate::runtime::tests::disk::Frame;
@@ -59,6 +60,8 @@ pub(in super::super) struct MockOutput {
     pub(in super::super) is_wanted: bool,
     /// The frames of a station that it has played without muting them.
     pub(in super::super) audible: usize,
+    /// The levels of its fades, once it has been given any.
+    pub(in super::super) levels: Option<Levels>,
 }
 
 pub(super) struct RecordingSpeaker(pub(super) Rc<RefCell<Played>>);
@@ -103,6 +106,10 @@ impl Speaker for RecordingSpeaker {
     }
 
     fn set_volume(&mut self, _: Volume) {}
+
+    fn set_levels(&mut self, levels: Levels) {
+        self.0.borrow_mut().output.levels = Some(levels);
+    }
 
     fn set_room(&mut self, settings: &Settings) {
         self.0.borrow_mut().room = settings.room.clone();

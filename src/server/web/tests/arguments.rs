@@ -63,6 +63,8 @@ const OBEYED: &str = r#"
     site/volume           | {"room":"bar","by":-5}                      | Volume("bar", By(-5))
     site/volume           | {"station":"-","muted":true}                | Volumes(Some(""), Mute(true))
     site/volume           | {"all":true,"percent":5}                    | Volumes(None, To(5))
+    site/sleep            | {"room":"bar","after":"30m"}                | Sleep("bar", Some(1800s))
+    site/sleep            | {"room":"bar","after":"off"}                | Sleep("bar", None)
     site/rename           | {"room":"bar","name":"pub"}                 | Rename("bar", Some("pub"))
     site/remove           | {"room":"bar"}                              | Remove("bar")
     site/test-sound       | {"room":"bar"}                              | TestSound("bar")

@@ -576,6 +576,33 @@ fn export_of_every_kind_of_rule_is_read_back() {
     assert!(write(&rules).starts_with("\u{feff}day type,days,start (24h),".as_bytes()));
 }
 
+#[test]
+fn row_with_music_rooms_a_volume_and_a_ramp_gives_two_rules_that_are_read_back() {
+    let file = |ramp| {
+        format!("days,start,end,play,rooms,volume,ramp\nmon-fri,07:00,07:30,Wake,Bedroom,30,{ramp}")
+    };
+    let rules = Vec::from_iter(
+        sheet(&file("2m"))
+            .unwrap()
+            .rules
+            .into_iter()
+            .map(|(_, rule)| rule),
+    );
+    assert_eq!(
+        (rules[0].music(), rules[0].ramp),
+        (Some("Wake"), "2m".parse().ok())
+    );
+    assert_eq!(rules[1..], [rules[0].with_volume(30)]);
+    assert_eq!(rules[1].rooms, ["Bedroom"]);
+    assert_round_trip(&rules);
+    assert!(
+        sheet(&file("2"))
+            .unwrap_err()
+            .to_string()
+            .contains("with a unit")
+    );
+}
+
 proptest! {
     #[test]
     #[ignore = "slow"]

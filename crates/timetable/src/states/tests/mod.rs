@@ -339,9 +339,13 @@ impl Site {
                 self.revision += 1;
                 "returns".into()
             }
-            Output::Applied { .. } => return,
+            Output::Applied { .. }
+            | Output::FadeOut
+            | Output::FadeIn(_)
+            | Output::Lend(_)
+            | Output::Wake => return,
             Output::Failed { why, .. } => format!("warns {why}"),
-            Output::Volume(percent) => {
+            Output::Volume(percent) | Output::RampVolume(percent, _) => {
                 *self.volume(n) = percent;
                 format!("volume {percent}")
             }

@@ -1,0 +1,117 @@
+//! This node's room and the rules' music: its loan to the station of a rule for chosen rooms, and what it does when a rule's music starts.
+//!
+//! Each speaker lends and returns itself, so no other node's failure concerns it. The loan is in the document, and names the start that has
+//! caused it. A restart therefore neither repeats the move nor misses the return.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use jiff::Timestamp;
+
+use super::holding::State;
+use super::interface::{FADE, Output, Ramp, Surroundings};
+use super::music::Station;
+use super::tracker::{Snapshot, Tracker};
+use crate::Rule;
+use lanradio_core::site::Loan;
+use lanradio_wire::directory::is_same_name;
+use lanradio_wire::site::{Playback, SpeakerId};
+use lanradio_wire::time::Instant;
+
+/// The music rules that concern this room.
+#[derive(Debug, Default)]
+pub(super) struct RoomMusic {
+    /// Follows the rules that name the room.
+    tracker: Tracker,
+    /// The name and speaker by which they do so.
+    address: Option<(String, SpeakerId)>,
+    /// When the music that the room is leaving has faded out.
+    faded_at: Option<Instant>,
+    /// The station that the room was last seen on, and the id of the state whose music held there.
+    heard: Option<(Option<String>, Option<u64>)>,
+}
+
+impl RoomMusic {
+    pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
+        self.tracker.known_for()
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.faded_at
+    }
+
+    /// The `stations` must have been advanced to the time of `rules`.
+    pub(super) fn advance(
+        &mut self,
+        mut rules: Snapshot<'_>,
+        stations: &[Station],
+        surroundings: &Surroundings<'_>,
+        now: Instant,
+        outputs: &mut VecDeque<Output>,
+    ) {
+        let (process, own) = surroundings.own;
+        let Some(speaker) = own.speaker else {
+            return;
+        };
+        let address = Some((own.name.clone(), speaker.id));
+        rules.is_edited |= std::mem::replace(&mut self.address, address) != self.address;
+        self.tracker.follow(rules, |rule: &Rule| {
+            rule.music().is_some() && rule.addresses(&own.name, speaker.id, None)
+        });
+        let open = self.tracker.state().filter(|state| state.action.is_some());
+        let wanted = open.filter(|_| !speaker.fixed.station).and_then(|state| {
+            let station = rules.table.rule(state.rule)?.music_station()?.into();
+            let start = state.id;
+            Some(Loan { start, station })
+        });
+        let mut station = own.station.clone();
+        let current = Loan::of(surroundings.document, process, own);
+        let is_on = |loan: &Loan| {
+            own.station
+                .as_ref()
+                .is_some_and(|own| is_same_name(own, &loan.station))
+        };
+        let is_lent = current.as_ref().is_some_and(is_on);
+        let moves = wanted != current && wanted.as_ref().map_or(is_lent, |loan| !is_on(loan));
+        // The station of a rule that has just ended counts as paused while it fades.
+        let is_heard =
+            own.playback == Playback::Playing || is_lent && own.playback == Playback::Paused;
+        if moves && is_heard && self.faded_at.is_none() {
+            outputs.push_back(Output::FadeOut);
+            self.faded_at = Some(now + FADE);
+        }
+        if moves && self.faded_at.is_some_and(|at| now < at) {
+            return;
+        }
+        if self.faded_at.take().is_some() || moves {
+            outputs.push_back(Output::FadeIn(Ramp::SHORT));
+        }
+        if moves {
+            station = wanted.as_ref().map(|loan| loan.station.clone());
+        }
+        if wanted != current {
+            outputs.push_back(Output::Lend(wanted));
+        }
+        let known = stations.iter().find(|known| known.is(station.as_deref()));
+        self.follow_start(station, known.and_then(Station::open_state), rules, outputs);
+    }
+
+    /// Wakes the room if a rule has started music on its station, and joins that rule's ramp.
+    fn follow_start(
+        &mut self,
+        station: Option<String>,
+        open: Option<&State>,
+        rules: Snapshot<'_>,
+        outputs: &mut VecDeque<Output>,
+    ) {
+        let heard = (station, open.map(|state| state.id));
+        let before = self.heard.replace(heard.clone());
+        let Some(state) = open.filter(|_| before != self.heard) else {
+            return;
+        };
+        if before.is_some_and(|(station, _)| station == heard.0) {
+            outputs.push_back(Output::Wake);
+        }
+        outputs.extend(rules.ramp_of(state).map(Output::FadeIn));
+    }
+}

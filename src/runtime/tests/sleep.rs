@@ -1,0 +1,112 @@
+//! The sleep timer of a room. The world begins at 06:16:40.
+
+use std::time::Duration;
+
+use super::storage::Card;
+use super::timetable::{add_rules, play};
+use super::{Id, World, flags, looped, resident};
+use crate::features::site::request::GetSite;
+use lanradio_core::site::Edit;
+use lanradio_wire::command::Change;
+
+/// The gain of a room's music.
+pub(super) fn gain(world: &World, room: Id) -> f32 {
+    world[room].output().levels.unwrap().music
+}
+
+pub(super) fn set_timer(world: &mut World, through: Id, seconds: u64) {
+    let edit = Edit::Sleep("bedroom".into(), Some(Duration::from_secs(seconds)));
+    world.edit_site(through, edit).unwrap();
+}
+
+/// The bedroom's minutes, and whether it is asleep.
+fn shown(world: &mut World, viewer: Id) -> (Option<u64>, bool) {
+    let room = world.ask(viewer, GetSite).unwrap().rooms.remove(0);
+    assert_eq!((room.off, room.volume_percent), (false, Some(100)));
+    (room.sleep_minutes, room.asleep)
+}
+
+/// A resident bedroom, a kitchen, and the sender of their music.
+fn home(card: &Card) -> (World, [Id; 3]) {
+    let mut world = World::with(&["alto", "bass"]);
+    let bedroom = world.listen("bedroom", &resident(card));
+    let kitchen = world.listen("kitchen", &flags());
+    let sender = world.send("office", &["alto", "bass"], &looped());
+    world.run(5.0);
+    (world, [bedroom, kitchen, sender])
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_fades_out_alone_and_stays_asleep_through_takeovers() {
+    let (mut world, [bedroom, kitchen, sender]) = home(&Card::default());
+    set_timer(&mut world, kitchen, 70);
+    assert_eq!(shown(&mut world, kitchen), (Some(2), false));
+    world.run(65.0);
+    assert_eq!(shown(&mut world, kitchen), (Some(1), false));
+    assert_eq!(gain(&world, bedroom), 1.0);
+    world.run(20.0);
+    assert!((0.2..0.3).contains(&gain(&world, bedroom)));
+    world.kill(sender);
+    world.run(20.0);
+    world.change(kitchen, Change::Next(None));
+    world.change(kitchen, Change::Resume);
+    world.run(5.0);
+    assert_eq!(shown(&mut world, kitchen), (None, true));
+    assert_eq!(
+        [bedroom, kitchen].map(|room| gain(&world, room)),
+        [0.0, 1.0]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_wakes_when_somebody_or_a_rule_starts_music_there() {
+    let (mut world, [bedroom, kitchen, _]) = home(&Card::default());
+    world.offer(kitchen, &["alto", "bass"]);
+    let starts: [&dyn Fn(&mut World); 5] = [
+        &|world| drop(world.edit_site(kitchen, Edit::Sleep("bedroom".into(), None))),
+        &|world| drop(world.edit_site(kitchen, Edit::Tune("bedroom".into(), Some(String::new())))),
+        &|world| {
+            world.change(kitchen, Change::Pause);
+            world.run(3.0);
+            world.change(kitchen, Change::Resume);
+        },
+        &|world| add_rules(world, kitchen, vec![play("06:00-07:00", "Album", false)]),
+        &|world| {
+            world
+                .edit_site(kitchen, Edit::Tune("kitchen".into(), None))
+                .unwrap();
+            world.run(2.0);
+            world.change(bedroom, Change::Resume);
+        },
+    ];
+    for (number, start) in starts.into_iter().enumerate() {
+        set_timer(&mut world, kitchen, 1);
+        world.run(5.0);
+        assert_eq!(gain(&world, bedroom), 0.0, "{number}");
+        start(&mut world);
+        world.run(3.0);
+        assert_eq!(gain(&world, bedroom), 1.0, "{number}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_whose_timer_was_running_sleeps_at_once_after_a_power_cut() {
+    let card = Card::default();
+    let (mut world, nodes) = home(&card);
+    world.run(10.0);
+    set_timer(&mut world, nodes[0], 1800);
+    world.run(0.5);
+    for node in nodes {
+        world.kill(node);
+    }
+    let bedroom = world.listen("bedroom", &resident(&card));
+    world.until("the music resumes", |world| {
+        !world[bedroom].songs().is_empty()
+    });
+    assert_eq!(gain(&world, bedroom), 0.0);
+    world.run(10.0);
+    assert_eq!(shown(&mut world, bedroom), (None, true));
+}
