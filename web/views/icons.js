@@ -40,6 +40,7 @@ const PATHS = {
   download: 'M12 4v11M7.5 10.5L12 15l4.5-4.5M4 15v5h16v-5',
   calendar: 'M4 6h16v14H4zM4 10.5h16M8.5 3.5V7M15.5 3.5V7',
   clock: 'M21 12a9 9 0 1 1 0-.1M12 7v5l3 2',
+  moon: 'M20 14A8 8 0 1 1 10 4a7 7 0 0 0 10 10z',
   alarm: 'M12 4l9 16H3zM12 10.5v4M12 17.2v.1',
   settings: 'M4 7h9M17 7h3M4 17h3M11 17h9M17 7a2 2 0 1 1 0-.1M11 17a2 2 0 1 1 0-.1',
   up: 'M6 15l6-6 6 6',

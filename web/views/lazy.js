@@ -1,6 +1,7 @@
-// The tabs whose modules are loaded when they are first opened, which keeps them out of the first load.
+// The tabs and controls whose modules are loaded when they are first opened, which keeps them out of the first load.
 
 /** @import { View } from '../vendor.js' */
+/** @import { Room } from '../model/types.js' */
 
 import { reload } from '../model/node.js';
 import { update } from '../model/store.js';
@@ -33,3 +34,20 @@ function lazyTab(importModule) {
 
 export const timetable = lazyTab(() => import('./timetable/tab.js'));
 export const settings = lazyTab(() => import('./settings/tab.js'));
+
+/** @type {{ Moon: (props: { room: Room }) => View } | undefined} */
+let sleep;
+
+/** @param {{ room: Room }} props */
+export function Moon(props) {
+  useEffect(() => {
+    import('./sleep.js').then(
+      module => {
+        sleep = module;
+        update();
+      },
+      () => {},
+    );
+  }, []);
+  return sleep?.Moon(props);
+}

@@ -14,6 +14,7 @@ import { isStaff } from '../model/store.js';
 import { dotted, isSameName, siteTime } from '../model/text.js';
 import { html, useState } from '../vendor.js';
 import { Announce } from './announce.js';
+import { Moon } from './lazy.js';
 import { button, cover, empty, iconButton, words } from './parts.js';
 import { problemNotes } from './problems.js';
 import { item, openSheet } from './sheet.js';
@@ -53,6 +54,7 @@ function roomRow(room) {
     <div class="line">
       <b>${room.name}</b>
       <small class="state">${dotted(!room.online && 'offline', room.temporary && goesBack, level)}</small>
+      ${isStaff() && !room.off && html`<${Moon} room=${room} />`}
       ${
         isStaff() &&
         (room.movable

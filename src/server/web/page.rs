@@ -131,6 +131,7 @@ const FILES: &[(&str, &str)] = files![
     "views/settings/tab.js",
     "views/share.js",
     "views/sheet.js",
+    "views/sleep.js",
     "views/timetable/agenda.js",
     "views/timetable/alarm.js",
     "views/timetable/days.js",
@@ -197,12 +198,13 @@ fn html(has_passphrase: bool) -> String {
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
 }
 
-/// Whether the page imports this module only when it needs the Timetable tab, the Settings tab or a language.
+/// Whether the page imports this module only when it needs the Timetable tab, the Settings tab, a sleep timer or a language.
 fn is_loaded_later(name: &str) -> bool {
     name.contains("/timetable/")
         || name.contains("/settings/")
         || name.starts_with("languages/")
         || name == "model/files.js"
+        || name == "views/sleep.js"
 }
 
 /// `GET /page/{digest}/{name}`.
@@ -248,8 +250,26 @@ fn served(name: &str, source: &str) -> String {
     match name {
         "preact-hooks.min.js" => source.replace(r#"from"preact""#, r#"from"./preact.min.js""#),
         _ if name.ends_with(".min.js") => source.into(),
+        "style.css" => without_spacing(&without_comments(source)),
         _ => without_comments(source),
     }
+}
+
+/// Drops the white space that the formatter puts around a style sheet's punctuation.
+fn without_spacing(css: &str) -> String {
+    let spacings = [
+        (": ", ":"),
+        (" {\n", "{"),
+        (";\n}", "}"),
+        (";\n", ";"),
+        (",\n", ","),
+        ("}\n", "}"),
+    ];
+    spacings
+        .into_iter()
+        .fold(css.into(), |css, (spaced, tight)| {
+            css.replace(spaced, tight)
+        })
 }
 
 /// Empties the lines that hold only a comment, and drops the indentation and the types. They are over a quarter of the page. Line numbers stay.
@@ -356,13 +376,14 @@ mod tests {
     }
 
     #[test]
-    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_and_languages_later() {
+    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_the_sleep_timer_and_languages_later()
+    {
         let files = FILES.iter().map(|(name, source)| served(name, source));
         let all = html(false) + &files.collect::<String>();
         for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!all.contains(elsewhere), "{elsewhere}");
         }
-        assert_eq!(all.matches("import(").count(), 3);
+        assert_eq!(all.matches("import(").count(), 4);
         assert!(!html(false).contains("/languages/"));
         assert!(!html(false).contains("/timetable/"));
         assert!(!html(false).contains("/settings/"));

@@ -67,12 +67,13 @@ export const nameOf = rule => rule.label || actionOf(rule);
  * @param {Rule} rule
  * @returns {RuleFields}
  */
-export const fieldsOf = ({ when, announce, play, play_kind, volume, shuffle, rooms, station, label, enabled }) => ({
+export const fieldsOf = ({ when, announce, play, play_kind, volume, ramp, shuffle, rooms, station, label, enabled }) => ({
   when,
   announce,
   play,
   play_kind,
   volume,
+  ramp,
   shuffle,
   rooms,
   station,

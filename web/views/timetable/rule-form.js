@@ -21,12 +21,13 @@ import { MusicField } from './music.js';
  *
  * `text` takes the place of the fields of `When` unless it is null.
  * @typedef {When & { text: string | null, repeats: boolean, kind: Kind, sound: string, music: Music,
- *   shuffle: boolean, percent: string, rooms: string[], station: string | null, label: string }} Draft
+ *   shuffle: boolean, percent: string, musicPercent: string, ramp: string, rooms: string[], station: string | null, label: string }} Draft
  * @typedef {(changes: Partial<Draft>) => void} Setter
  */
 
 /** @type {Kind[]} */
 const KINDS = ['play', 'volume', 'announce'];
+const RAMPS = [['', 'As usual'], ['30s', '30 seconds'], ['1m', '1 minute'], ...[2, 5, 10, 30].map(n => [`${n}m`, `${n} minutes`])];
 /** Choices in lists that are not names. No name has a control character. */
 const [DATES, NO_STATION] = ['\tdates', '\tnone'];
 
@@ -58,7 +59,7 @@ const firstTemplate = ({ words }) => ({
  * @param {RuleFields} rule
  * @returns {Draft}
  */
-function draftOf({ words }, { when, announce, play, play_kind, volume, shuffle, rooms, station, label }) {
+function draftOf({ words }, { when, announce, play, play_kind, volume, ramp, shuffle, rooms, station, label }) {
   const fields = parseWhen(when);
   return {
     .../** @type {When} */ (fields ?? parseWhen('daily 08:00')),
@@ -69,6 +70,8 @@ function draftOf({ words }, { when, announce, play, play_kind, volume, shuffle, 
     music: { name: play ?? '', kind: play_kind ?? undefined },
     shuffle,
     percent: String(volume ?? 50),
+    musicPercent: play === null ? '' : String(volume ?? ''),
+    ramp: ramp ?? '',
     rooms,
     station,
     label,
@@ -103,9 +106,10 @@ function ruleOf(draft, enabled) {
     announce: kind === 'announce' ? draft.sound : null,
     play: kind === 'play' ? draft.music.name : null,
     play_kind: kind === 'play' ? draft.music.kind : undefined,
-    volume: kind === 'volume' ? Number(draft.percent) : null,
+    volume: kind === 'volume' ? Number(draft.percent) : kind === 'play' && draft.musicPercent ? Number(draft.musicPercent) : null,
+    ramp: (kind !== 'announce' && draft.ramp) || undefined,
     shuffle: kind === 'play' && draft.shuffle,
-    rooms: kind === 'play' ? [] : draft.rooms,
+    rooms: draft.rooms,
   };
 }
 
@@ -167,10 +171,16 @@ function placeFields({ kind, rooms, station }, set, initialRooms) {
   const lasting = state.site.stations.flatMap(({ name }) => (name && !isPassing(name) ? name : []));
   const names = ['', ...lasting].map(name => [name, stationName(name)]);
   const hasChoice = names.length > 1 || station !== null;
-  if (kind === 'play') return hasChoice && select('Station', station ?? '', station => set({ station }), 'station', names);
+  const roomChips = [...new Set([...offered, ...rooms])].map(roomChip);
+  if (kind === 'play') {
+    return [
+      chipGroup('Rooms', [chip('All on the station', !rooms.length, () => set({ rooms: [] })), roomChips]),
+      hasChoice && !rooms.length && select('Station', station ?? '', station => set({ station }), 'station', names),
+    ];
+  }
   const choose = (/** @type {string} */ name) => set({ station: name === NO_STATION ? null : name });
   return [
-    chipGroup('Rooms', [chip('All', !rooms.length, () => set({ rooms: [] })), [...new Set([...offered, ...rooms])].map(roomChip)]),
+    chipGroup('Rooms', [chip('All', !rooms.length, () => set({ rooms: [] })), roomChips]),
     hasChoice &&
       !rooms.length &&
       select('Only rooms on the station', station ?? NO_STATION, choose, 'station', [[NO_STATION, 'Any station'], ...names]),
@@ -230,6 +240,18 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
       })
     }
     ${placeFields(draft, set, initial.rooms)}
+    ${
+      // The volume becomes a rule of its own, which is edited separately.
+      kind === 'play' &&
+      revision === undefined &&
+      input('Volume, in per cent (optional)', draft.musicPercent, musicPercent => set({ musicPercent }), {
+        name: 'music-volume',
+        type: 'number',
+        min: 0,
+        max: 100,
+      })
+    }
+    ${kind !== 'announce' && select(kind === 'play' ? 'Fade in' : 'Fade', draft.ramp, ramp => set({ ramp }), 'ramp', RAMPS)}
     ${input('Name (optional)', draft.label, label => set({ label }), {
       name: 'label',
       placeholder: kind === 'announce' ? schedule.words.ruleExample : '',

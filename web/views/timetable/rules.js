@@ -25,7 +25,7 @@ const MANY = 12;
 export function detailsOf(rule, until) {
   const { rooms, station } = rule;
   const place = rooms.length ? `in ${rooms.map(roomName).join(', ')}` : station !== null && `on ${stationName(station)}`;
-  return [actionInWords(rule), place, until].filter(Boolean).join(' ');
+  return [actionInWords(rule), place, until, rule.ramp && `with a fade of ${rule.ramp}`].filter(Boolean).join(' ');
 }
 
 /** @param {Rule} rule */

@@ -1,0 +1,30 @@
+// The moon on a room's card, and the menu of its sleep timer.
+
+/** @import { Room } from '../model/types.js' */
+
+import { command } from '../model/commands.js';
+import { post } from '../model/requests.js';
+import { html } from '../vendor.js';
+import { button } from './parts.js';
+import { item, openSheet } from './sheet.js';
+
+const MINUTES = [15, 30, 60];
+
+/** @param {Room} room */
+function openTimer(room) {
+  const set = (/** @type {string} */ after) => command(post('site/sleep', { room: room.id, after }), { lane: room.id });
+  openSheet(`Sleep timer for ${room.name}`, 'The music fades out in this room only.', () => [
+    (room.asleep || room.sleep_minutes !== null) && item('close', room.asleep ? 'Wake up' : 'Cancel the timer', () => set('off')),
+    MINUTES.map(minutes => item('clock', `Sleep in ${minutes} minutes`, () => set(`${minutes}m`))),
+  ]);
+}
+
+/** @param {{ room: Room }} props */
+export function Moon({ room }) {
+  const state = room.asleep ? 'asleep' : room.sleep_minutes ? `${room.sleep_minutes} min` : '';
+  return button('moon', state, () => openTimer(room), {
+    class: 'plain',
+    'aria-label': `Sleep timer for ${room.name}${state && `: ${state}`}`,
+    'aria-haspopup': 'dialog',
+  });
+}
