@@ -4,7 +4,6 @@
 
 import { command } from '../model/commands.js';
 import { post } from '../model/requests.js';
-import { html } from '../vendor.js';
 import { button } from './parts.js';
 import { item, openSheet } from './sheet.js';
 

@@ -54,9 +54,9 @@ impl<P: Platform> Services<P> {
                 other.station.as_deref() == station && other.playback == Playback::Paused
             })
         };
-        // A node without the whole queue may not know of a pause.
+        // Only a standby knows of a pause itself. The others cannot tell it from a station that waits for a listener.
         let is_paused = node.plan().queue().is_paused_by_user()
-            || !node.plan().has_whole_queue() && is_paused_elsewhere();
+            || !self.config.standby && is_paused_elsewhere();
         if self.tuner.is_moving() {
             Music::Changing
         } else if !is_paused && has_song && room::playback(node) == Playback::Playing {

@@ -202,8 +202,8 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
   const [draft, set] = useFields(draftOf(schedule, initial));
   const { kind, text } = draft;
   const labels = { play: 'Music', volume: 'Volume', announce: capital(schedule.words.one) };
-  // An end that was meant for the music must not carry over to a volume unnoticed.
-  const choose = (/** @type {Kind} */ other) => other === kind || set({ kind: other, end: '' });
+  // An end that was meant for the music must not carry over to a volume unnoticed, nor a bell's rooms to the music.
+  const choose = (/** @type {Kind} */ other) => other === kind || set({ kind: other, end: '', ...(other === 'play' && { rooms: [] }) });
   const submit = (/** @type {number} */ revision) => save(ruleOf(draft, initial.enabled), revision);
   return html`<${Form} class="long" verb="Save" ...${{ submit, revision, reload }}>
     ${chipGroup(

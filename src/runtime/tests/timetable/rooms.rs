@@ -65,6 +65,10 @@ fn room_that_is_off_rises_with_its_own_music_through_a_power_cut_and_is_off_agai
 #[ignore = "slow"]
 fn room_that_is_asleep_wakes_for_its_rule_and_sleeps_again() {
     let (mut world, bedroom, kitchen) = home(&Card::default());
+    // The main station then waits for a listener until the bedroom is back.
+    world
+        .edit_site(kitchen, Edit::Tune("kitchen".into(), None))
+        .unwrap();
     set_timer(&mut world, kitchen, 1);
     world.run(60.0);
     assert_eq!(place(&mut world, kitchen), (STATION.into(), 30));
