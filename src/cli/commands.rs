@@ -14,9 +14,10 @@ use super::node::{self, network_config};
 use super::saved::{PlaylistArgs, RadioArgs};
 use super::settings::Source;
 use super::site::{RoomsArgs, SiteArgs, TuneArgs};
+use super::sleep::SleepArgs;
 use super::timetable::AlarmArgs;
 use super::values;
-use super::{examples, qr, saved, setup, site, timetable, tree};
+use super::{examples, qr, saved, setup, site, sleep, status, timetable, tree};
 use crate::admin::doctor::{self, devices};
 use crate::base::console::Console;
 use crate::base::error::AppError;
@@ -27,12 +28,10 @@ use crate::features::announce::commands as announce;
 use crate::features::library::commands as library;
 use crate::features::library::routes::SearchQuery;
 use crate::features::site::commands as site_commands;
-use crate::features::station::commands::leader::{Form, Status};
 use crate::features::station::commands::queue::QueueCommand;
 use crate::features::station::commands::{enqueue, leader, page_address, queue, rooms};
 use crate::features::timetable::commands::run as run_task;
-use crate::features::timetable::commands::status::with_site;
-use crate::network::client::{CommandClient, lockout};
+use crate::network::client::lockout;
 use crate::network::target::{Station, Target};
 use crate::network::transport::{NetworkConfig, Transport};
 use crate::runtime::commands::send::Place;
@@ -122,6 +121,11 @@ pub enum Command {
     /// Move a room to another station, or turn it off.
     #[command(before_help = examples::TUNE_EXAMPLES)]
     Tune(TuneArgs),
+    /// Let a room's music fade out after a while.
+    ///
+    /// Other rooms play on, and bells and the alarm still sound in the room. It wakes when somebody or a rule starts music there.
+    #[command(before_help = examples::SLEEP_EXAMPLES)]
+    Sleep(SleepArgs),
     /// Set up guests and the volume limit; back up or restore the site.
     ///
     /// The site is all of a building's rooms and settings.
@@ -206,6 +210,7 @@ impl Command {
             Command::Volume(args) => &args.common,
             Command::Rooms(args) => &args.common,
             Command::Tune(args) => &args.common,
+            Command::Sleep(args) => &args.common,
             Command::Site(args) => &args.common,
             Command::Schedule(args) => &args.common,
             Command::Alarm(args) => &args.common,
@@ -313,6 +318,7 @@ pub(super) fn run(
         Command::Tune(args) => with_client(console, connect, |client| {
             site_commands::tune(client, &args.room, &args.to)
         }),
+        Command::Sleep(args) => with_client(console, connect, |client| sleep::run(args, client)),
         Command::Site(args) => site::run(&args.action, connect, console),
         Command::Schedule(args) => {
             let task = timetable::schedule_task(args, source).map_err(AppError::Refused)?;
@@ -349,9 +355,9 @@ pub(super) fn run(
             saved::radio(args, source, client)
         }),
         Command::Undo(_) => with_client(console, connect, enqueue::undo),
-        Command::Status(args) => {
-            with_client(console, connect, |client| status(client, args, verbose))
-        }
+        Command::Status(args) => with_client(console, connect, |client| {
+            status::run(client, args, verbose)
+        }),
         Command::Doctor(args) => {
             let findings = doctor::run(config, &target()?, &args.output, args.duration, console)?;
             let text = if args.json {
@@ -424,23 +430,6 @@ fn place(args: &AddArgs, source: &dyn Fn(&str) -> Source) -> Place {
         (None, true) => Place::Next,
         (None, false) => Place::End,
     }
-}
-
-fn status(
-    client: &mut CommandClient<'_>,
-    args: &StatusArgs,
-    verbose: bool,
-) -> Result<(), AppError> {
-    let form = match (args.json, verbose) {
-        (true, _) => Form::Json,
-        (false, true) => Form::AllFigures,
-        (false, false) => Form::Table,
-    };
-    let Some(status) = Status::for_form(client, form)? else {
-        return Ok(());
-    };
-    print_report(&with_site(client, &status, form), args.json)?;
-    status.expect(args.expect.unwrap_or_default())
 }
 
 /// Determines the command's station and keys. The keys are derived here, before any audio buffers are allocated.

@@ -96,6 +96,12 @@ Examples:
   lanradio rooms delay Terrace 30ms        make it play later
   lanradio rooms remove Cellar             forget a room that is offline
 ";
+pub(super) const SLEEP_EXAMPLES: &str = "\
+Examples:
+  lanradio sleep 30m --room Bedroom   fade out there in half an hour
+  lanradio sleep off --room Bedroom   cancel the timer, or wake the room
+";
+
 pub(super) const TUNE_EXAMPLES: &str = "\
 Examples:
   lanradio tune Terrace jazz               play the station jazz

@@ -26,7 +26,7 @@ pub const GROUPS: [Group; 6] = [
     },
     Group {
         title: "Rooms",
-        commands: &["rooms", "volume", "stations", "tune"],
+        commands: &["rooms", "volume", "stations", "tune", "sleep"],
     },
     Group {
         title: "Timetable",

@@ -25,6 +25,8 @@ mod settings;
 mod settings_files;
 mod setup;
 mod site;
+mod sleep;
+mod status;
 #[cfg(test)]
 mod tests;
 mod timetable;

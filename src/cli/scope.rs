@@ -45,6 +45,10 @@ fn of_command(command: &Command) -> Option<Refusal> {
                 NAME,
                 "name the room first, as in: lanradio volume kitchen 40",
             )),
+        Command::Sleep(args) => args
+            .room
+            .is_none()
+            .then_some((BOTH, "choose the room with --room")),
         Command::Dismiss(args) => args
             .room
             .is_none()

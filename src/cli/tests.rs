@@ -65,6 +65,8 @@ const LINES: &[(&str, &[&str])] = &[
     ("rooms device Hall USB", NEITHER),
     ("rooms remove Hall", NEITHER),
     ("tune Hall jazz", NEITHER),
+    ("sleep 30m", BOTH),
+    ("sleep off", BOTH),
     ("site guests on", STATION),
     ("site crossfade 5s", STATION),
     ("site wish-limit 3", STATION),
@@ -237,6 +239,7 @@ fn room_and_extra_words_are_refused_unless_the_command_takes_them() {
         "undo",
         "shuffle",
         "repeat",
+        "sleep",
     ];
     let take_lists = [
         "send",

@@ -103,6 +103,7 @@ fn add(args: &RuleArgs, common: &CommonArgs, source: Sources<'_>) -> Result<Task
         announce: args.announce.clone().filter(|_| bell >= state),
         play: args.play.clone().filter(|_| state >= bell),
         volume: args.volume.filter(|_| state >= bell),
+        ramp: args.ramp.clone(),
         shuffle: args.shuffle,
         rooms: args.rooms.clone(),
         // A station from a file or a variable selects what this computer plays, and is not meant for the rule.

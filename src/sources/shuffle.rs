@@ -83,7 +83,7 @@ mod tests {
     #[ignore = "slow"]
     fn artists_in_one_folder_are_kept_apart_by_their_tags() {
         let folder = tempfile::tempdir().unwrap();
-        let songs = ["Ann", "Bo"].map(|artist| tagged_mp3(&[("artist", artist)]));
+        let songs = ["Ann", "Bo"].map(|artist| tagged_mp3(&[("TPE1", artist)]));
         let items = Vec::from_iter((0..8).map(|n| {
             let path = folder.path().join(format!("{n}.mp3"));
             std::fs::write(&path, &songs[n % 2]).unwrap();

@@ -50,6 +50,7 @@ pub(in crate::cli) enum ScheduleAction {
         (r#"schedule add "fri 15:00" --announce bell"#, "a bell on Fridays"),
         (r#"schedule add "daily 08:00-23:00" --play Jazz"#, "opening hours"),
         (r#"schedule add "daily 20:00-23:00" --volume 30"#, "quiet evenings"),
+        ("schedule add 07:00-07:30 --play Wake --room Attic --ramp 2m", ""),
         (r#"schedule add "mon-fri 08:00" --announce gong.mp3 --room Upstairs"#, ""),
         (r#"schedule add "sat 10:00-18:00 every 20m" --announce offer.mp3"#, ""),
     ]))]
@@ -217,6 +218,14 @@ pub(in crate::cli) struct RuleArgs {
     /// Set the volume, 0 to 200 percent.
     #[arg(id = "schedule_volume", long = "volume", env = "LANRADIO_SCHEDULE_VOLUME", value_name = "PERCENT", value_parser = values::volume)]
     pub volume: Option<u16>,
+    /// Raise the music from silence, or reach a volume alone, over this time, such as 2m.
+    #[arg(
+        id = "schedule_ramp",
+        long = "ramp",
+        env = "LANRADIO_SCHEDULE_RAMP",
+        value_name = "TIME"
+    )]
+    pub ramp: Option<String>,
     /// Only in this room; repeat the flag for more rooms.
     #[arg(
         id = "schedule_room",

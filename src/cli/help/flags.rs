@@ -181,7 +181,7 @@ fn usual_flags(command: &str) -> (&'static [&'static str], &'static [&'static st
         ),
         "bridge" => (&["station", "interface"], &["ttl", "quiet"]),
         "doctor" => (&["station"], &["group", "interface", "peer"]),
-        "rooms" | "tune" | "site" | "search" | "library" | "alarm" => (&[], &["quiet"]),
+        "rooms" | "tune" | "sleep" | "site" | "search" | "library" | "alarm" => (&[], &["quiet"]),
         "stations" => (&[], &["group", "interface", "peer"]),
         "devices" => (&[], &["group", "interface"]),
         "status" => (&["station", "verbose"], &[]),

@@ -262,7 +262,7 @@ fn every_command_parses_every_shared_flag_and_its_variable() {
             .get_positionals()
             .filter(|arg| arg.is_required_set());
         let required = required.map(|_| match command.get_name() {
-            "repeat" | "guests" | "separate-streams" => "off",
+            "repeat" | "sleep" | "guests" | "separate-streams" => "off",
             "channel" => "left",
             "networks" => "none",
             _ => "1",

@@ -92,7 +92,9 @@ pub use refusal::Refusal;
 pub use renames::{MIN_ID_DIGITS, Renames};
 pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
 pub(crate) use schema::QUEUES;
-pub use schema::{Flags, Loan, MAX_CROSSFADE_MS, MAX_SLEEP_TIMER, MAX_WISH_LIMIT, OFF, Settings, Sleep, Tuning};
+pub use schema::{
+    Flags, Loan, MAX_CROSSFADE_MS, MAX_SLEEP_TIMER, MAX_WISH_LIMIT, OFF, Settings, Sleep, Tuning,
+};
 pub use schema::{TemporaryMove, WayBack, moves_to, temporary_moves, temporary_stations};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;

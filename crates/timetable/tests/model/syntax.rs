@@ -103,6 +103,7 @@ fn parts_that_do_not_fit_together_are_refused() {
             Rule {
                 action,
                 rooms: rooms(1),
+                station: Some("Bar".into()),
                 ..bell("08:00")
             },
             "station",

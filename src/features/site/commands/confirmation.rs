@@ -4,8 +4,8 @@ use crate::features::site::routes::options::{
     NameSite, RemoveStation, SetCrossfade, SetGuestNetworks, SetGuests, SetMaxVolume, SetUnicast,
     SetWishLimit,
 };
-use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom, Tune};
-use lanradio_core::site::GuestMode;
+use crate::features::site::routes::rooms::{RemoveRoom, RenameRoom, SetSleepTimer, Tune};
+use lanradio_core::site::{GuestMode, OFF};
 
 /// A command that can say what it did.
 pub(crate) trait Confirm {
@@ -20,6 +20,15 @@ impl Confirm for Tune {
             None => format!("turned {room} off"),
             Some("") => format!("moved {room} to the main station"),
             Some(station) => format!("moved {room} to the station {station}"),
+        }
+    }
+}
+
+impl Confirm for SetSleepTimer {
+    fn confirmation(&self) -> String {
+        match self.after.as_str() {
+            OFF => format!("{} is awake, and has no sleep timer", self.room),
+            after => format!("{} goes to sleep in {after}", self.room),
         }
     }
 }

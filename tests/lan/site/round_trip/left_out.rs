@@ -24,6 +24,7 @@ pub(super) const REQUESTS: List = &[
         "schedule/holidays/preview schedule/import/preview",
         "they change nothing",
     ),
+    ("site/sleep", "a sleep timer is not backed up"),
     ("site/import", "it is the restore itself"),
     (
         "site/undo site/join",
@@ -55,6 +56,7 @@ pub(super) const INPUTS: List = &[
         "site/export?sealed",
         "it is how the command fetches the backup",
     ),
+    ("schedule/*?ramp", "it is stored in the rule's one field"),
     ("enqueue?*", "the queue is not backed up"),
     (
         "playlists/*?album playlists/*?artist playlists/*?find playlists/*?folder playlists/*?genre playlists/*?queue playlists/*?songs playlists/*?station playlists/*?year",

@@ -20,7 +20,9 @@ use super::refusal::Refusal;
 use super::renames;
 use super::room_settings::RoomSetting;
 use super::saved::SavedEdit;
-use super::schema::{self, Loan, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text};
+use super::schema::{
+    self, Loan, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text,
+};
 use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
 pub use backups::{backup, backup_with_stations};

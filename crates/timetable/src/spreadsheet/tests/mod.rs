@@ -372,7 +372,11 @@ fn faulty_rows_are_not_taken_for_titles_or_notes() {
             "merged cells",
         ),
         ("period,regular,friday\n1,8:00,8:30\n2,9:00,-", 1, "Mon-Thu"),
-        ("period,regular,2 hour delay\n1,8:00,10:00", 1, "Late Start"),
+        (
+            "period,regular,late (2 hours)\n1,8:00,10:00",
+            1,
+            "Late Start",
+        ),
         (
             "fri 8:00\nlabel,time,days\nx,10:00,mon",
             1,
