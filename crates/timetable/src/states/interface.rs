@@ -99,6 +99,8 @@ pub enum Output {
         station: String,
         /// Identifies the command, as for `Play`.
         number: u64,
+        /// The music fades out first. It does not if it has resumed after closing time, and should not be playing at all.
+        fades: bool,
     },
     /// Write this field of the document.
     Write(Key, Value),

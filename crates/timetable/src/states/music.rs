@@ -368,7 +368,11 @@ impl Station {
             _ if !self.is_on_air(surroundings) => {
                 return self.mark_applied(&state, number, time, outputs);
             }
-            _ => Output::Pause { station, number },
+            _ => Output::Pause {
+                station,
+                number,
+                fades: !self.has_resumed,
+            },
         });
         self.running = Some(Command {
             state,

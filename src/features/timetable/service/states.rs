@@ -256,9 +256,11 @@ impl States {
                 // The machine acts on the failure in its next turn.
                 self.due_at = Some(now);
             }
-            states::Output::Pause { station, number } => {
-                outputs.push_back(self.pause(station, number, cx))
-            }
+            states::Output::Pause {
+                station,
+                number,
+                fades,
+            } => outputs.push_back(self.pause(station, number, fades, cx)),
             states::Output::Write(key, value) => {
                 if let Err(refusal) = cx.site.write(vec![(key, Some(value))]) {
                     outputs.push_back(Notice::Detail(refusal.to_string()).into());
@@ -282,19 +284,19 @@ impl States {
         }
     }
 
-    /// The request that fades a station out, and pauses it.
-    fn pause(&mut self, station: String, number: u64, cx: &Context<'_>) -> Output {
+    /// The request that pauses a station, with or without a `fade`.
+    fn pause(&mut self, station: String, number: u64, fade: bool, cx: &Context<'_>) -> Output {
         let reply = self.await_station(station.clone(), true, cx.now());
         let own = cx.site.presence().station.as_deref();
         if own.is_some_and(|own| is_same_name(own, &station)) && is_on_air(cx.node) {
             let request = ChangeQueue {
                 number,
-                change: Change::FadeOut,
+                change: if fade { Change::FadeOut } else { Change::Pause },
             };
             let reply = reply.map(drop);
             Output::Request(Call { request, reply }.into())
         } else {
-            let body = Value::from(with_id(&Pause { fade: true }, number));
+            let body = Value::from(with_id(&Pause { fade }, number));
             let request = ForwardCommand {
                 station,
                 path: Pause::PATH.into(),

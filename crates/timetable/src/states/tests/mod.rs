@@ -372,7 +372,9 @@ impl Site {
                 air.numbers.push(number);
                 format!("plays {music}")
             }
-            Output::Pause { station, number } => {
+            Output::Pause {
+                station, number, ..
+            } => {
                 states.handle_result(&station, Ok(()), &self.time, self.now);
                 let air = self.air.get_mut(&(side, station.to_lowercase()));
                 // A station carries out each command only once.
