@@ -77,24 +77,6 @@ mod tests {
     use std::path::PathBuf;
 
     use super::*;
-    use lanradio_testkit::music::tagged_mp3;
-
-    #[test]
-    #[ignore = "slow"]
-    fn artists_in_one_folder_are_kept_apart_by_their_tags() {
-        let folder = tempfile::tempdir().unwrap();
-        let songs = ["Ann", "Bo"].map(|artist| tagged_mp3(&[("TPE1", artist)]));
-        let items = Vec::from_iter((0..8).map(|n| {
-            let path = folder.path().join(format!("{n}.mp3"));
-            std::fs::write(&path, &songs[n % 2]).unwrap();
-            Item::from(path)
-        }));
-        let is_by_ann = |item: &Item| std::fs::read(&item.path).unwrap() == songs[0];
-        for seed in 0..5 {
-            let heard = Vec::from_iter(shuffled(items.clone(), false, seed).iter().map(is_by_ann));
-            assert!(heard.windows(2).all(|two| two[0] != two[1]), "{heard:?}");
-        }
-    }
 
     #[test]
     fn folder_of_an_artist_does_not_follow_itself_on_any_lap() {

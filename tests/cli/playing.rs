@@ -440,3 +440,32 @@ fn full_wav_file_continues_in_the_next_part_without_losing_a_sample() {
     assert_eq!(recordings.concat(), studio.recording("whole.wav"));
     assert!(!studio.has("out-5.wav"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn shuffle_keeps_the_artists_of_one_folder_apart() {
+    let studio = Studio::new();
+    fs::create_dir(studio.path("music")).unwrap();
+    for n in 0..12 {
+        let tags = [
+            ("TIT2", &*format!("song {n}")),
+            ("TPE1", ["Ann", "Bo"][n % 2]),
+        ];
+        let song = testkit::music::tagged_mp3(&tags);
+        fs::write(studio.path(&format!("music/{n}.mp3")), song).unwrap();
+    }
+    let sender = studio.start("send --shuffle --loop music --events -");
+    sender.wait_event("track");
+    let artists = || {
+        let queue = studio.run("queue --json").exits(0).stdout;
+        let queue: serde_json::Value = serde_json::from_slice(&queue).unwrap();
+        let songs = queue["songs"].as_array().unwrap().iter();
+        Vec::from_iter(songs.map(|song| song["artist"].to_string()))
+    };
+    testkit::wait_until("all songs", || artists().len() == 12);
+    let artists = artists();
+    assert!(
+        artists.windows(2).all(|two| two[0] != two[1]),
+        "{artists:?}"
+    );
+}
