@@ -111,7 +111,9 @@ impl Member {
                 .spans_from(position)
                 .next()
                 .and_then(|span| span.packet_at(position));
+            let outgoing = timeline.overlay().outgoing(position);
             next.is_some_and(|(asset, k)| asset == Asset::Audio(encoding) && k >= first_held)
+                || outgoing.is_some_and(|outgoing| outgoing.track == encoding)
         };
         if let Some((encoding, _)) = self.truncated.take_if(|truncated| !is_on_air(*truncated)) {
             self.drop_encoding(encoding);

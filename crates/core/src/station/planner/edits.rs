@@ -30,6 +30,9 @@ impl Planning<'_> {
             self.reorder(Op::Dismiss);
         } else if self.plan.chosen().is_some() {
             return; // a user has chosen another song since
+        } else if self.planner.fades_outgoing && self.is_sounding() && self.is_crossfading(horizon)
+        {
+            return; // one crossfade at a time
         } else if !self.is_sounding() || queue.incoming().is_some_and(|song| self.is_ready(song)) {
             self.cut_to_next();
         } else {
@@ -170,7 +173,7 @@ impl Planning<'_> {
     }
 
     /// Whether a song is playing, as opposed to a pause, live sound or the wait for a chosen song.
-    pub(super) fn is_sounding(&self) -> bool {
+    fn is_sounding(&self) -> bool {
         let queue = self.plan.queue();
         !self.air.is_idle
             && !queue.is_paused()
@@ -188,7 +191,7 @@ impl Planning<'_> {
     /// Stops the current song and dismisses it. The next one is cued, so that users see it even if it has to be waited for.
     fn cut_to_next(&mut self) {
         self.unschedule();
-        let fades = std::mem::take(&mut self.planner.fades_outgoing) && self.is_sounding();
+        let fades = std::mem::take(&mut self.planner.fades_outgoing) && self.has_sound();
         if !(fades && self.fade_into_replacement()) {
             self.stop_song();
         }

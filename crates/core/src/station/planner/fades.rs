@@ -19,7 +19,7 @@ impl Planning<'_> {
         let horizon = self.horizon();
         let ready = self.plan.ready_end(horizon, SLOW_FADE, self.frames);
         let is_run_ending = horizon < self.air.unsent.plus(HORIZON_FRAMES);
-        if !self.is_sounding() || is_run_ending || ready == horizon {
+        if !self.has_sound() || is_run_ending || ready == horizon {
             return self.pause(Pause::User);
         }
         let end = ready.min(horizon.plus(SLOW_FADE));
@@ -47,9 +47,7 @@ impl Planning<'_> {
 
     /// Ends the song at the horizon with a crossfade into the song that is to replace it. Returns false if either lacks the packets.
     pub(super) fn fade_into_replacement(&mut self) -> bool {
-        let horizon = self.horizon();
-        let running = self.plan.timeline.overlay().crossfade_at(horizon);
-        let first = running.map_or(horizon, |running| running.end);
+        let first = self.horizon();
         let frames = self.tail_frames(first).min(SLOW_FADE);
         let incoming = self.plan.queue().incoming();
         let can_fade = frames > 0 && incoming.is_some_and(|song| is_held(song, 0, self.frames));
@@ -75,11 +73,17 @@ impl Planning<'_> {
     pub(super) fn tail_frames(&self, index: FrameIndex) -> u64 {
         let timeline = &self.plan.timeline;
         match timeline.packet_at(index) {
-            Some((Asset::Audio(track), packet)) if timeline.overlay().outgoing(index).is_none() => {
+            Some((Asset::Audio(track), packet)) if !self.is_crossfading(index) => {
                 self.frames.held_from(track, packet)
             }
             _ => 0,
         }
+    }
+
+    /// Whether a crossfade is running at `index`, or has only just ended. The mixer has one decoder for an outgoing song.
+    pub(super) fn is_crossfading(&self, index: FrameIndex) -> bool {
+        let overlay = self.plan.timeline.overlay();
+        overlay.outgoing(index.minus(1)).is_some() || overlay.outgoing(index).is_some()
     }
 
     /// Ends the timeline where these frames begin. The song that played there continues, and fades into whatever is scheduled next.

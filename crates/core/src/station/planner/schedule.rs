@@ -241,7 +241,12 @@ impl Planning<'_> {
                 .spans_from(horizon)
                 .find(|span| self.plan.is_fallback(span));
             if let Some(from) = first.map(|span| span.first.max(horizon)) {
-                self.interrupt(from, FADE);
+                let crossfade = self.plan.timeline.overlay().crossfade_at(from);
+                if from > horizon && crossfade.is_some_and(|crossfade| crossfade.start == from) {
+                    self.unschedule(); // the song before it gets its end back
+                } else {
+                    self.interrupt(from, FADE);
+                }
                 self.update_run_end(from);
             }
         } else if self

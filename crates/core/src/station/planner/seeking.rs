@@ -174,7 +174,7 @@ impl Planning<'_> {
     }
 
     /// Whether a song is playing, and the timeline has at least another second of music.
-    fn has_sound(&self) -> bool {
+    pub(super) fn has_sound(&self) -> bool {
         let next = self.air.next;
         !self.air.is_idle
             && !self.plan.queue().is_paused()

@@ -64,7 +64,7 @@ impl Planning<'_> {
         let mut later = timeline.spans_from(end);
         let next = later.find(|next| next.joint() != Some(Joint::Ending));
         let next = next.filter(|next| next.is_beginning());
-        let next = next.and_then(|next| self.plan.entry_of(next.asset()?));
+        let next = next.and_then(|next| self.plan.queue().get(next.entry()?));
         let next = next
             .filter(|next| next.expected_frames().is_some())
             .map(|next| {
@@ -142,11 +142,15 @@ impl Planning<'_> {
     }
 }
 
-/// Whether two songs are tracks of one album. A title and an artist suffice here, because a gap that is kept by mistake does little harm.
+/// Whether two songs are tracks of one album. Less evidence suffices than for a shared gain, because a gap that is kept by mistake does
+/// little harm.
 fn are_on_one_album(one: &Entry, other: &Entry) -> bool {
     let (one, other) = (&one.label, &other.label);
-    let has_same_names = (&one.album, &one.artist) == (&other.album, &other.artist);
-    one.precedes(other) || other.precedes(one) || has_same_names && !one.album.is_empty()
+    let has_same_title = !one.album.is_empty() && one.album == other.album;
+    let is_compilation = one.is_numbered() && other.is_numbered();
+    one.precedes(other)
+        || other.precedes(one)
+        || has_same_title && (one.artist == other.artist || is_compilation)
 }
 
 /// The songs before and after this one in its list. The songs of a loop and its one-offs are not each other's neighbours.

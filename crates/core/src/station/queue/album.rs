@@ -16,6 +16,11 @@ impl Label {
         }
     }
 
+    /// Whether it has a track number.
+    pub fn is_numbered(&self) -> bool {
+        self.album_place.is_some_and(|place| place.number.is_some())
+    }
+
     /// Whether the album titles and track numbers allow `next` to be a later track of the same album.
     pub fn may_precede(&self, next: &Label) -> bool {
         let number = |label: &Label| label.album_place?.number;
