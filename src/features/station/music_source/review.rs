@@ -221,10 +221,14 @@ impl Review {
     fn check(&mut self, entries: &[SharedEntry], member: &mut Member) {
         let catalog = member.site_library.catalog();
         let me = member.engine.node().config().node;
+        // A loop that has lost all its songs keeps them as missing. Otherwise it would end, and nothing would list the silence.
+        let queue = member.engine.node().plan().queue();
+        let has_song = || queue.entries().any(|entry| is_available(&catalog, entry));
+        let is_lost = queue.is_looped() && !has_song();
         for entry in entries {
             let has_changed = if entry.owner != me {
                 self.adopt(entry, &catalog, member)
-            } else if self.is_outdated(entry, &catalog) {
+            } else if !is_lost && self.is_outdated(entry, &catalog) {
                 self.outdated.insert(entry.id)
             } else {
                 self.mark(entry, &catalog, member)

@@ -163,3 +163,21 @@ fn deleted_picks_leave_once_they_are_off_air() {
     assert!(world[hall].runs().contains(&("a", 0, 200)));
     assert!(!world[hall].songs().contains(&"b"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn loop_whose_songs_are_all_deleted_keeps_them() {
+    let (mut world, hall) = picked(&["a", "b"], 0);
+    world.change(
+        hall,
+        lanradio_wire::command::Change::Repeat(lanradio_wire::command::Repeat::All),
+    );
+    let catalog = world[hall].member().site_library.catalog();
+    let song = catalog.by_path("a").unwrap().id();
+    let emptied = FolderIndexBuilder::new(catalog.folder_indexes_of(song).next().unwrap());
+    let catalog = Catalog::new(vec![(emptied.build().into(), true)], &BTreeSet::new());
+    let library = &world[hall].member().site_library;
+    library.set_for_test(Arc::new(catalog), Vec::new());
+    world.run(12.0);
+    assert_eq!(world.titles(hall).len(), 2);
+}
