@@ -61,6 +61,9 @@ pub(super) fn of(
     let Err(error) = commands::run(command, source, &target, verbose, console) else {
         if is_room_asleep.get() {
             wake_room(command, &target()?)?;
+        } else if matches!(command, Command::Add(args) if args.now) {
+            // The music plays all the same if no site answers.
+            let _ = wake_station(command, &target()?);
         }
         return Ok(());
     };
@@ -110,21 +113,35 @@ fn find_target(
 /// Wakes the room of `--room` if the command has started music for it. The station cannot tell which of its rooms was meant.
 fn wake_room(command: &Command, target: &Target) -> Result<(), AppError> {
     let starts_music = matches!(command, Command::Play(_) | Command::Add(_));
-    if let Some(room) = command
-        .room()
-        .and_then(|room| room.name.clone())
-        .filter(|_| starts_music)
-    {
-        let turn_on = Tune {
-            room,
-            station: None,
-            off: Some(false),
-            temporary: false,
-            temporary_station: None,
-        };
-        let mut transport = side_transport(command.common(), target)?;
-        CommandClient::new(&mut transport, &mut NoConsole).command(&turn_on)?;
+    let room = command.room().and_then(|room| room.name.clone());
+    match room.filter(|_| starts_music) {
+        Some(room) => wake(room, command, target),
+        None => Ok(()),
     }
+}
+
+/// Wakes the rooms of the command's station if all of them are asleep. Otherwise the music is meant for the others.
+fn wake_station(command: &Command, target: &Target) -> Result<(), AppError> {
+    let mut rooms = fetch_site(command, target)?.rooms;
+    rooms.retain(|room| room.online && room.is_on(target.station.name()));
+    if rooms.iter().all(|room| room.asleep) {
+        for room in rooms {
+            wake(room.name, command, target)?;
+        }
+    }
+    Ok(())
+}
+
+fn wake(room: String, command: &Command, target: &Target) -> Result<(), AppError> {
+    let turn_on = Tune {
+        room,
+        station: None,
+        off: Some(false),
+        temporary: false,
+        temporary_station: None,
+    };
+    let mut transport = side_transport(command.common(), target)?;
+    CommandClient::new(&mut transport, &mut NoConsole).command(&turn_on)?;
     Ok(())
 }
 

@@ -469,3 +469,20 @@ fn shuffle_keeps_the_artists_of_one_folder_apart() {
         "{artists:?}"
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn song_that_is_played_now_wakes_the_only_room() {
+    let studio = crate::scene::studio_with(&[("one", 400), ("two", 500)]);
+    let room = studio.start("listen --output null --name Bedroom --events -");
+    let _sender = studio.start("send --loop one.wav");
+    room.wait_event("track");
+    let is_asleep = || {
+        let site = studio.run("rooms --json").exits(0).stdout;
+        serde_json::from_slice::<serde_json::Value>(&site).unwrap()["rooms"][0]["asleep"] == true
+    };
+    studio.run("sleep 1s --room Bedroom").exits(0);
+    testkit::wait_until("the room to sleep", is_asleep);
+    studio.run("add --now two.wav").exits(0);
+    testkit::wait_until("the room to wake", || !is_asleep());
+}

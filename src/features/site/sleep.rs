@@ -14,11 +14,16 @@ const FADE_OUT: Duration = Duration::from_secs(30);
 /// Music that returns within this time after it was lost is a recovery, as after a power cut, and nobody has started it.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(5 * 60);
 
+/// A pause that ends within this time was made for the rooms that are awake, if there are any.
+const SHORT_PAUSE: Duration = Duration::from_secs(60 * 60);
+
 /// What the room's station is doing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Music {
     Playing,
-    /// It was paused or stopped, or has played to its end.
+    /// It is paused.
+    Paused,
+    /// It was stopped, or has played to its end.
     Ended,
     /// It has none, and the room does not know why.
     Missing,
@@ -51,7 +56,7 @@ impl SleepTimer {
         music: Music,
         now: Instant,
     ) -> Option<Duration> {
-        let has_started = self.follow_music(music, now);
+        let has_started = self.follow_music(music, site, now);
         match site.sleep() {
             (Sleep::After(recorded), edit) => self.count_down(recorded, edit, site, now),
             (Sleep::Asleep, _) if has_started => site.amend_sleep(Sleep::Awake),
@@ -78,7 +83,7 @@ impl SleepTimer {
     }
 
     /// Returns whether somebody or a rule has just started music on a silent station.
-    fn follow_music(&mut self, music: Music, now: Instant) -> bool {
+    fn follow_music(&mut self, music: Music, site: &Site, now: Instant) -> bool {
         // A room that has had nothing to play since its timer was set has lost no music.
         let is_idle = self.countdown.is_some() && !self.has_heard_music;
         self.has_heard_music |= music == Music::Playing;
@@ -88,10 +93,29 @@ impl SleepTimer {
             Music::Missing if !is_idle => {
                 self.wakes_from = self.wakes_from.or(Some(now + RECOVERS_WITHIN))
             }
+            Music::Paused if self.wakes_from.is_none() => {
+                let is_for_others = has_other_awake_room(site);
+                self.wakes_from = Some(if is_for_others {
+                    now + SHORT_PAUSE
+                } else {
+                    now
+                });
+            }
+            Music::Paused => {}
             Music::Missing | Music::Ended => self.wakes_from = Some(now),
         }
         false
     }
+}
+
+/// Whether another room on this node's station is not asleep.
+fn has_other_awake_room(site: &Site) -> bool {
+    let view = site.view();
+    let station = site.presence().station.as_deref().unwrap_or_default();
+    let awake = view
+        .rooms_on(station)
+        .filter(|room| room.main().sleep != Sleep::Asleep);
+    awake.count() > usize::from(site.sleep().0 != Sleep::Asleep)
 }
 
 /// Wakes this node's room if it is asleep.

@@ -61,7 +61,9 @@ impl<P: Platform> Services<P> {
             Music::Changing
         } else if !is_paused && has_song && room::playback(node) == Playback::Playing {
             Music::Playing
-        } else if is_paused || self.participant.has_music_ended() {
+        } else if is_paused {
+            Music::Paused
+        } else if self.participant.has_music_ended() {
             Music::Ended
         } else {
             Music::Missing

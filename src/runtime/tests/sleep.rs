@@ -50,6 +50,8 @@ fn room_fades_out_alone_and_stays_asleep_through_takeovers() {
     world.kill(sender);
     world.run(20.0);
     world.change(kitchen, Change::Next(None));
+    world.change(kitchen, Change::Pause);
+    world.run(3.0);
     world.change(kitchen, Change::Resume);
     world.run(5.0);
     assert_eq!(shown(&mut world, kitchen), (None, true));
@@ -68,9 +70,17 @@ fn room_wakes_when_somebody_or_a_rule_starts_music_there() {
         &|world| drop(world.edit_site(kitchen, Edit::Sleep("bedroom".into(), None))),
         &|world| drop(world.edit_site(kitchen, Edit::Tune("bedroom".into(), Some(String::new())))),
         &|world| {
-            world.change(kitchen, Change::Pause);
+            world
+                .edit_site(kitchen, Edit::Tune("kitchen".into(), None))
+                .unwrap();
+            world.run(2.0);
+            world.change(bedroom, Change::Pause);
             world.run(3.0);
-            world.change(kitchen, Change::Resume);
+            world.change(bedroom, Change::Resume);
+            world.run(2.0);
+            world
+                .edit_site(kitchen, Edit::Tune("kitchen".into(), Some(String::new())))
+                .unwrap();
         },
         &|world| add_rules(world, kitchen, vec![play("06:00-07:00", "Album", false)]),
         &|world| {

@@ -21,6 +21,12 @@ impl Editor<'_> {
         }
         for speaker in &self.view.find_room(room)?.speakers {
             self.set_sleep(speaker, timer.map_or(Sleep::Awake, Sleep::After));
+            // The end of a rule must not undo this.
+            let loan = self.row(speaker).loan(speaker.chosen_name(), &self.tunings);
+            if let Some(mut loan) = loan.filter(|loan| loan.was_asleep) {
+                loan.was_asleep = false;
+                self.set(speaker, [(schema::LOAN, Some(loan.value()))]);
+            }
         }
         Ok(())
     }
