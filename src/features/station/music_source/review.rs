@@ -124,13 +124,13 @@ impl Review {
     ) {
         self.schedule_on_change(member, has_list, now);
         if self.pass.is_none() && self.due_at.take_if(|at| now >= *at).is_some() {
-            self.begin(member);
+            self.begin(encoding, member);
         }
         if let Some(pass) = self
             .pass
             .take_if(|_| member.engine.node().has_room_for_updates())
         {
-            self.pass = self.step(pass, member);
+            self.pass = self.step(pass, encoding, member);
         }
         self.outdated
             .retain(|song| !update_outdated(*song, encoding, member));
@@ -179,14 +179,14 @@ impl Review {
     }
 
     /// Starts a pass, after first checking the songs that are on air or next.
-    fn begin(&mut self, member: &mut Member) {
+    fn begin(&mut self, encoding: Encoding, member: &mut Member) {
         let node = member.engine.node();
         let plan = node.plan();
         let cursor = node.plan().queue().state().cursor.entry();
         let scheduled = plan.scheduled(node.play_position());
         let first = scheduled.chain(cursor.and_then(|id| plan.queue().get(id)));
         let first: Vec<SharedEntry> = first.cloned().collect();
-        self.check(&first, member);
+        self.check(&first, encoding, member);
         self.pass = Some(Pass {
             catalog: member.site_library.catalog(),
             after: cursor,
@@ -196,7 +196,7 @@ impl Review {
     }
 
     /// Checks the next entries. Returns the rest of the pass, or `None` if it is complete.
-    fn step(&mut self, pass: Pass, member: &mut Member) -> Option<Pass> {
+    fn step(&mut self, pass: Pass, encoding: Encoding, member: &mut Member) -> Option<Pass> {
         let entries = member
             .engine
             .node()
@@ -205,7 +205,7 @@ impl Review {
             .entries_after(pass.after);
         let entries = entries.take_while(|entry| Some(entry.id) != pass.cursor);
         let entries: Vec<SharedEntry> = entries.take(STEP_ENTRIES).cloned().collect();
-        self.check(&entries, member);
+        self.check(&entries, encoding, member);
         let after = entries.get(STEP_ENTRIES - 1).map(|last| last.id);
         if after.is_none() && pass.has_wrapped {
             self.reviewed = pass.catalog;
@@ -218,7 +218,7 @@ impl Review {
         })
     }
 
-    fn check(&mut self, entries: &[SharedEntry], member: &mut Member) {
+    fn check(&mut self, entries: &[SharedEntry], encoding: Encoding, member: &mut Member) {
         let catalog = member.site_library.catalog();
         let me = member.engine.node().config().node;
         // A loop that has lost all its songs keeps them as missing. Otherwise it would end, and nothing would list the silence.
@@ -228,7 +228,7 @@ impl Review {
         for entry in entries {
             let has_changed = if entry.owner != me {
                 self.adopt(entry, &catalog, member)
-            } else if !is_lost && self.is_outdated(entry, &catalog) {
+            } else if !is_lost && self.is_outdated(entry, &catalog, encoding) {
                 self.outdated.insert(entry.id)
             } else {
                 self.mark(entry, &catalog, member)
@@ -240,11 +240,13 @@ impl Review {
     }
 
     /// Whether a song's file has changed, or a pick's has been deleted. A file that the command has named is missing instead, and may return.
-    fn is_outdated(&self, entry: &Entry, catalog: &Catalog) -> bool {
+    fn is_outdated(&self, entry: &Entry, catalog: &Catalog, encoding: Encoding) -> bool {
         let is_deleted = |source: SourceId| catalog.has_deleted(source.location(), &self.reviewed);
         match library_song(catalog, entry) {
             // A stored folder index may be older than the entry until its scan ends.
-            Some(song) => !self.cause.is_scanning && has_changed(entry, song),
+            Some(song) => {
+                !self.cause.is_scanning && changed_source(entry, song, encoding).is_some()
+            }
             None => entry.is_pick() && entry.source.is_some_and(is_deleted),
         }
     }
@@ -299,8 +301,10 @@ pub(super) fn plays_to_its_end(song: EntryId, node: &Node) -> bool {
     is_on_air && !queue.is_paused() && !follows_itself
 }
 
-fn has_changed(entry: &Entry, song: Song<'_>) -> bool {
-    song.is_available() && entry.is_outdated_by(SourceId(song.source()), song.frames())
+/// The source that this node would give a song of the library now, if that makes its `entry` outdated.
+fn changed_source(entry: &Entry, song: Song<'_>, encoding: Encoding) -> Option<SourceId> {
+    let source = SourceId(song.source()).changed_by(deviation(encoding));
+    (song.is_available() && entry.is_outdated_by(source, song.frames())).then_some(source)
 }
 
 /// Renews or withdraws an outdated song. Returns false if that has to wait.
@@ -314,12 +318,13 @@ fn update_outdated(id: EntryId, encoding: Encoding, member: &mut Member) -> bool
         return false;
     }
     match library_song(&member.site_library.catalog(), entry) {
-        Some(song) if has_changed(entry, song) => {
-            let source = SourceId(song.source()).changed_by(deviation(encoding));
-            member.engine.renew_song(id, source, &label_of(song));
+        Some(song) => {
+            if let Some(source) = changed_source(entry, song, encoding) {
+                member.engine.renew_song(id, source, &label_of(song));
+            }
         }
         None if entry.is_pick() => member.engine.withdraw_song(id),
-        _ => {}
+        None => {}
     }
     true
 }
