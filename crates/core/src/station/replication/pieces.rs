@@ -70,6 +70,9 @@ pub(super) struct Pieces {
     /// The latest response for a finished asset. One that is still growing often has little to send, which says nothing about the link,
     /// and must not shrink the pieces of the assets that take turns with it.
     finished: Option<(SocketAddr, Transfer, Instant)>,
+    /// The size that the response before that one allowed, up to TCP's initial window. A single slow response may only have lost a
+    /// segment in a queue that somebody else fills, so it takes two to shrink the pieces below this.
+    earlier_bytes: usize,
 }
 
 impl Pieces {
@@ -82,6 +85,9 @@ impl Pieces {
         now: Instant,
     ) {
         if !is_growing || transfer.is_none() {
+            let earlier = self.latest_finished(holder, now);
+            self.earlier_bytes =
+                earlier.map_or(0, |one| one.next_bytes().min(INITIAL_WINDOW_BYTES));
             self.finished = transfer.map(|transfer| (holder, transfer, now));
         }
         self.latest
@@ -98,13 +104,10 @@ impl Pieces {
 
     /// The size of the next piece to request from a holder.
     pub(super) fn next_bytes(&self, holder: SocketAddr, is_growing: bool, now: Instant) -> usize {
-        let finished = self.finished.filter(|(from, _, at)| {
-            !is_growing && *from == holder && now.since(*at) < MEASUREMENT_LASTS
-        });
-        let last = finished.map(|(_, transfer, _)| transfer);
-        last.or(self.latest(holder, now))
-            .unwrap_or_default()
-            .next_bytes()
+        match self.latest_finished(holder, now).filter(|_| !is_growing) {
+            Some(transfer) => transfer.next_bytes().max(self.earlier_bytes),
+            None => self.latest(holder, now).unwrap_or_default().next_bytes(),
+        }
     }
 
     /// The time that the slowest of the recent responses took.
@@ -115,6 +118,11 @@ impl Pieces {
             .filter_map(|holder| self.latest(*holder, now));
         let times = recent.map(|transfer| transfer.wait + transfer.duration);
         times.max().unwrap_or_default()
+    }
+
+    fn latest_finished(&self, holder: SocketAddr, now: Instant) -> Option<Transfer> {
+        let (from, transfer, at) = self.finished?;
+        (from == holder && now.since(at) < MEASUREMENT_LASTS).then_some(transfer)
     }
 }
 
@@ -162,6 +170,20 @@ mod tests {
             let pieces = after(bytes, wait_ms, duration_ms);
             assert_eq!(pieces.next_bytes(HOLDER, false, at(1)), next, "{what}");
         }
+    }
+
+    #[test]
+    fn one_lost_segment_keeps_the_size_but_a_second_slow_response_shrinks_it() {
+        let mut pieces = after(11_200, 340, 40);
+        let slow = Transfer {
+            bytes: 10_640,
+            wait: Duration::from_millis(340),
+            duration: Duration::from_millis(240),
+        };
+        pieces.handle_response(HOLDER, false, Some(slow), at(600));
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(600)), 10_640);
+        pieces.handle_response(HOLDER, false, Some(slow), at(1_200));
+        assert_eq!(pieces.next_bytes(HOLDER, false, at(1_200)), MIN_PIECE_BYTES);
     }
 
     #[test]
