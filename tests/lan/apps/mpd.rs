@@ -40,6 +40,9 @@ impl Station {
         wait_until("the library is listed", || {
             station.mpc("listall").lines().count() == 4
         });
+        wait_until("the room is listed", || {
+            station.mpc("outputs").contains("kitchen")
+        });
         // The wait may have been long, so restart the first song.
         station.studio.run("play 1").exits(0);
         station

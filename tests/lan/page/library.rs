@@ -258,20 +258,21 @@ fn long_folder_is_paged_by_scrolling_and_a_playlist_is_edited() {
     phone.set("#search", "lunch");
     phone.shows("[aria-label=Playlists] b", &["<i>Lunch"]);
     phone.tap("<i>Lunch");
-    phone.shows(".songs b", &["Four", "Three", "Two", "One"]);
-    phone.drag("[aria-label^='Reorder Four,']", "touch", (0, ROW));
-    phone.tap("More for Two");
+    // The folder holds one album, so the track numbers give the order, and not the names of the files.
+    phone.shows(".songs b", &["One", "Two", "Three", "Four"]);
+    phone.drag("[aria-label^='Reorder One,']", "touch", (0, ROW));
+    phone.tap("More for Three");
     phone.tap("Remove from the playlist");
     phone.shows(".heading p", &["3 songs"]);
     phone.run("location.reload()");
-    phone.shows(".songs b", &["Three", "Four", "One"]);
+    phone.shows(".songs b", &["Two", "One", "Four"]);
 
     phone.tap("More for <i>Lunch");
     phone.tap("Rename");
     phone.enter("dialog input", "<i>Lunch break\n");
     phone.shows(".heading h1", &["<i>Lunch break"]);
     phone.click("#play");
-    phone.shows("#mini b", &["Three"]);
+    phone.shows("#mini b", &["Two"]);
     phone.tap("More for <i>Lunch break");
     phone.tap("Delete");
     phone.tap("Delete the playlist");

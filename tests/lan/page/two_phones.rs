@@ -326,7 +326,7 @@ fn switch_and_move_are_undone_unless_another_phone_has_changed_them() {
     cafe.stores(("site", "/unicast"), "false");
 
     show(phone, "rooms", &[]);
-    phone.click_on("$$('.room').find(room => room.textContent.includes('Terrace')).querySelector('[aria-haspopup]')");
+    phone.click_on("$$('.room').find(room => room.textContent.includes('Terrace')).querySelector('[aria-label^=Change]')");
     phone.tap("Turn off");
     phone.wait("$('.toast').textContent.startsWith('Terrace is off')");
     cafe.studio.run("tune Terrace jazz").exits(0);
