@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use lanradio_media::text::as_text;
+use lanradio_media::text;
 use lanradio_sys::shares;
 use lanradio_sys::system::files::{IS_SYSTEM_FOLDER_OPEN, settings_folders};
 
@@ -24,7 +24,7 @@ pub(super) struct Unreadable {
 /// Reads the system's file and then the user's, if they exist, and returns each path with its text. Line ends are normalised to `\n`.
 ///
 /// # Errors
-/// If a file is unreadable or hangs, is not a regular file, or is larger than 1 MiB.
+/// If a file is unreadable or hangs, is not a regular text file, or is larger than 1 MiB.
 pub(super) fn read() -> Result<Vec<(PathBuf, String)>, Unreadable> {
     let folders = settings_folders().into_iter().flatten();
     let paths = folders.map(|folder| folder.join(NAME));
@@ -61,7 +61,7 @@ fn text_of(path: &Path) -> io::Result<String> {
     if !file.is_file() || file.len() > MAX_BYTES {
         return Err(io::Error::other("it is too large, or not a text file"));
     }
-    Ok(as_text(&fs::read(path)?))
+    text::of_file(&fs::read(path)?).map_err(io::Error::other)
 }
 
 #[cfg(test)]
@@ -79,5 +79,8 @@ mod tests {
             assert_eq!(text_of(&folder.path(NAME)).unwrap(), "name = Küche\nloop\n");
         }
         assert!(text_of(&folder.path("")).is_err());
+        fs::write(folder.path(NAME), &wide[2..]).unwrap();
+        let unmarked = text_of(&folder.path(NAME)).unwrap_err().to_string();
+        assert!(unmarked.ends_with("save it as UTF-8"), "{unmarked}");
     }
 }

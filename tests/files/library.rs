@@ -14,7 +14,7 @@ use lanradio::features::library::scan::{Root, Scan, Scanner};
 use lanradio::sources::files::music_files;
 use lanradio::sources::files::origin::Origins;
 use lanradio::sources::item::Item;
-use lanradio_catalog::{Catalog, FolderIndex, FolderIndexBuilder, PlaylistEntry, Record};
+use lanradio_catalog::{Catalog, FolderIndex, FolderIndexBuilder, PlaylistEntry, Record, Renamed};
 use nix::sys::stat::Mode;
 use testkit::music::tagged_mp3;
 use testkit::{Studio, TIMEOUT, wait_until};
@@ -462,6 +462,52 @@ fn index_of_release_0_1_4_is_corrected_and_keeps_its_ids() {
     });
     let upgraded = Watch::start(Root::Folder(studio.path("music")), legacy);
     assert_eq!(upgraded.settled().index, fresh.index);
+}
+
+/// A saved playlist holds ids, and follows renamed files.
+#[test]
+fn playlists_keep_a_song_whose_name_is_decoded_differently() {
+    let studio = Studio::new();
+    let name = OsStr::from_bytes(b"music/Max\xEFmo Park.mp3");
+    put(&studio, name, tagged_mp3(&[("TPE1", "Ann")]));
+    song(&studio, "music/Band/Maxïmo.mp3", "Other");
+    put(
+        &studio,
+        "music/Old.m3u",
+        b"Max\xEFmo Park.mp3\r\nBand\\Max\xEFmo.mp3\r\n",
+    );
+    let fresh = Watch::music(&studio).settled();
+    let guessed = fresh
+        .index
+        .records()
+        .find(|song| song.artist == "Ann")
+        .unwrap();
+    assert_eq!(playlist(&fresh, "Old"), format!("{} Other", guessed.title));
+
+    let stored = edited(&fresh.index, |record| {
+        if record.id != guessed.id {
+            return record;
+        }
+        Record {
+            path: "Maxïmo Park.mp3".into(),
+            title: "Maxïmo Park".into(),
+            stamp: 1,
+            ..record
+        }
+    });
+    let upgraded = Watch::start(Root::Folder(studio.path("music")), stored.clone()).settled();
+    let renamed = Renamed::between(&stored.unwrap(), &upgraded.index);
+    assert!(renamed.new_ids.is_empty(), "{renamed:?}");
+    assert_eq!(record(&upgraded, &guessed.title).id, guessed.id);
+}
+
+#[test]
+fn playlist_in_utf_16_without_a_mark_is_listed_as_left_out() {
+    let studio = Studio::new();
+    song(&studio, "music/a.mp3", "A");
+    put(&studio, "music/Wide.m3u", b"a\0.\0m\0p\x003\0");
+    let scan = Watch::music(&studio).settled();
+    assert_eq!(left_out(&scan), [(Reason::Damaged, "Wide.m3u".into())]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ use crate::base::settings_text::SettingsText;
 use crate::features::station::commands::page_address;
 use crate::network::target::Target;
 use crate::network::transport::NetworkConfig;
-use lanradio_media::text::as_text;
+use lanradio_media::text::of_file;
 use lanradio_sys::system::users::{SudoUser, USES_LOGON_TASK, is_root};
 
 /// A running service that has not answered by now was started with other settings, or another passphrase.
@@ -138,7 +138,11 @@ impl Machine for Computer {
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
             read => read.map_err(|error| file_error("read", self.settings_path(), &error))?,
         };
-        Ok(SettingsText::new(&as_text(&bytes), "listen"))
+        let text = of_file(&bytes).map_err(|error| {
+            let path = self.settings_path().display();
+            AppError::Files(format!("cannot read {path}: {error}"))
+        })?;
+        Ok(SettingsText::new(&text, "listen"))
     }
 
     fn save_settings(&mut self, settings: &SettingsText) -> Result<(), AppError> {

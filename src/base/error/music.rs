@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::base::address::{pipe_of, shown};
+use lanradio_media::text::NotText;
 use lanradio_sys::shares;
 use lanradio_sys::system::console::quoted;
 use lanradio_sys::terminal::sanitize;
@@ -125,6 +126,9 @@ pub enum PlaylistError {
     /// The root element of its format is missing.
     #[error("this is not an XSPF, ASX or WPL playlist; export it again, or as M3U")]
     Malformed,
+    /// It is not a text.
+    #[error(transparent)]
+    NotText(#[from] NotText),
 }
 
 /// Why a cue sheet cannot be used.
@@ -139,6 +143,9 @@ pub enum CueError {
     /// It has too many tracks.
     #[error("it has more than {MAX_CUE_TRACKS} tracks")]
     TooLong,
+    /// It is not a text.
+    #[error(transparent)]
+    NotText(#[from] NotText),
 }
 
 fn name(path: &Path) -> String {

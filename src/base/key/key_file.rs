@@ -6,10 +6,10 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 
+use super::encoding::as_text;
 use crate::base::atomic_file;
 pub use crate::base::error::key::KeyError;
 use crate::base::file_kind::FileKind;
-use lanradio_media::text::as_text;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_sys::shares;
 use lanradio_sys::system::files::settings_folders;
@@ -162,4 +162,39 @@ pub(crate) fn normalize(line: &str) -> Option<String> {
         line.split(|c: char| c.is_whitespace() || matches!(c, '-' | ',' | '"' | '\u{feff}'));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     (!words.first()?.starts_with('#')).then(|| words.join(" ").to_lowercase())
+}
+
+#[cfg(test)]
+mod tests {
+    use encoding_rs::{SHIFT_JIS, UTF_8, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
+
+    use super::*;
+
+    #[test]
+    fn stored_passphrase_is_the_same_in_every_encoding() {
+        let path = std::env::temp_dir().join(format!("lanradio-{}.key", std::process::id()));
+        for (page, phrase) in [
+            (UTF_8, "correct horse battery staple"),
+            (WINDOWS_1252, "grüße aus der küche"),
+            (WINDOWS_1252, "el niño maná"),
+            (WINDOWS_1252, "brød mø"),
+            (WINDOWS_1250, "zażółć gęślą jaźń"),
+            (WINDOWS_1251, "звезда по имени солнце"),
+            (SHIFT_JIS, "上を向いて歩こう 坂本九"),
+        ] {
+            let text = format!("# ours\r\n{phrase}\r\n");
+            let mut files = vec![page.encode(&text).0.into_owned()];
+            for text in [format!("\u{feff}{text}"), text] {
+                files.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
+                files.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
+                files.push(text.into_bytes());
+            }
+            for file in files {
+                fs::write(&path, &file).unwrap();
+                let Phrases { first, second } = read(&path).unwrap();
+                assert_eq!((&*first, second), (phrase, None), "{}", file.escape_ascii());
+            }
+        }
+        fs::remove_file(path).unwrap();
+    }
 }

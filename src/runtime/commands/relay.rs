@@ -1,6 +1,7 @@
 //! The `lanradio relay` command: a standby without audio output that streams the station to an Icecast server.
 
-use std::io::Read;
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::Path;
 
 use crate::base::console::Console;
@@ -12,6 +13,7 @@ use crate::network::transport::{NetworkConfig, Transport};
 use crate::runtime::config::NodeConfig;
 use crate::runtime::driver::Driver;
 use crate::sources::encoder::Encoding;
+use lanradio_media::text::of_file;
 use lanradio_sys::system::power::WakeLock;
 use lanradio_sys::terminal;
 
@@ -56,19 +58,18 @@ pub(crate) fn run(
     driver.run()
 }
 
+fn read_text(path: &Path) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(4_096).read_to_end(&mut bytes)?;
+    of_file(&bytes).map_err(io::Error::other)
+}
+
 fn password(mount: &Mount, file: Option<&Path>) -> Result<String, String> {
     if let Some(file) = file {
-        let text =
-            std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(4_096)));
-        let text = text.map_err(|error| {
+        let text = read_text(file).map_err(|error| {
             format!("cannot read the password from {}: {error}", file.display())
         })?;
-        return Ok(text
-            .trim_start_matches('\u{FEFF}')
-            .lines()
-            .next()
-            .unwrap_or_default()
-            .to_owned());
+        return Ok(text.lines().next().unwrap_or_default().to_owned());
     }
     match std::env::var(PASSWORD_VARIABLE) {
         Ok(password) if !password.is_empty() => Ok(password),

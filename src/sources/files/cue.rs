@@ -57,7 +57,7 @@ struct Draft {
 
 /// Parses a sheet in any text encoding. Unknown commands are ignored.
 pub(super) fn parse(bytes: &[u8]) -> Result<Sheet, CueError> {
-    let text = Text::new(bytes);
+    let text = Text::new(bytes)?;
     let mut sheet = Sheet::default();
     let mut file = None;
     let mut drafts: Vec<Draft> = Vec::new();
@@ -241,6 +241,8 @@ mod tests {
             assert_eq!(parse(sheet.as_bytes()).unwrap_err(), CueError::BadTrack(2));
         }
         assert_eq!(parse(b"not a sheet").unwrap_err(), CueError::Empty);
+        let wide = Vec::from_iter(first.encode_utf16().flat_map(u16::to_le_bytes));
+        assert!(matches!(parse(&wide), Err(CueError::NotText(_))));
         let endless = "TRACK 01 AUDIO\n".repeat(MAX_CUE_TRACKS + 1);
         assert_eq!(parse(endless.as_bytes()).unwrap_err(), CueError::TooLong);
     }

@@ -19,11 +19,11 @@ const PLACEHOLDERS: [&str; 5] = [
     "my station name",
 ];
 
-/// Undoes HTML entities and wrong transcoding, and removes terminal control characters. `None` if no text is left.
+/// Undoes HTML entities, and removes terminal control characters. `None` if no text is left.
 pub(crate) fn tidy(text: &str) -> Option<String> {
     // Twice, because a server may escape what the automation system has escaped.
     let text = decode_html_entities(&decode_html_entities(text)).into_owned();
-    let text = repair(&text).unwrap_or(text);
+    let text: String = text.chars().map(as_in_html).collect();
     clean(&text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
@@ -56,29 +56,12 @@ fn text(bytes: &[u8]) -> String {
     decode(&bytes, code_page([bytes.as_slice()]))
 }
 
-/// Re-decodes text that was mistaken for Latin-1 although it was UTF-8 (`BjÃ¶rk`) or Windows-1252 (`It&#146;s`).
-fn repair(text: &str) -> Option<String> {
-    let byte_of = |c: char| {
-        u8::try_from(c).ok().or_else(|| {
-            let mut buffer = [0; 4];
-            let (bytes, _, is_lost) = WINDOWS_1252.encode(c.encode_utf8(&mut buffer));
-            bytes.first().copied().filter(|_| !is_lost)
-        })
-    };
-    let bytes: Vec<u8> = text.chars().map(byte_of).collect::<Option<_>>()?;
-    // In Windows-1252, an accented capital followed by a closing quote also happens to be valid UTF-8. It decodes to a rare letter, so such
-    // letters rule out UTF-8.
-    let is_likely = |c: char| !matches!(c, '\u{180}'..='\u{217}' | '\u{21C}'..='\u{37F}' | '\u{700}'..='\u{7FF}');
-    let utf_8 = std::str::from_utf8(&bytes)
-        .ok()
-        .filter(|text| text.chars().all(is_likely));
-    let western = || {
-        WINDOWS_1252
-            .decode_without_bom_handling(&bytes)
-            .0
-            .into_owned()
-    };
-    Some(utf_8.map_or_else(western, str::to_owned))
+/// HTML takes the character numbers from 128 to 159 as Windows-1252, as in `It&#146;s`. html-escape yields control characters for them.
+fn as_in_html(c: char) -> char {
+    match u8::try_from(c) {
+        Ok(byte @ 128..=159) => decode(&[byte], WINDOWS_1252).pop().unwrap_or(c),
+        _ => c,
+    }
 }
 
 /// Splits `Artist - Title`.
@@ -240,18 +223,13 @@ mod tests {
     }
 
     #[test]
-    fn wrong_encodings_are_repaired() {
+    fn code_page_is_detected() {
         check::<&[u8]>(&[
             (b"Sch\xf6ne Gr\xfc\xdfe\x07", "", "Schöne Grüße"),
             (
                 b"\xca\xe8\xed\xee - \xc3\xf0\xf3\xef\xef\xe0 \xea\xf0\xee\xe2\xe8",
                 "Кино",
                 "Группа крови",
-            ),
-            (
-                "BjÃ¶rk - Itâ€™s Oh So Quiet".as_bytes(),
-                "Björk",
-                "It’s Oh So Quiet",
             ),
         ]);
     }

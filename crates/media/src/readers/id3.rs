@@ -18,7 +18,7 @@ use symphonia::core::meta::{
 };
 
 use super::super::tags::{Field, is_other_key, revision, visual};
-use super::super::text::{code_page, decode, utf_16};
+use super::super::text::{code_page, decode};
 
 /// The length of an ID3v2 header.
 pub(crate) const HEADER_BYTES: usize = 10;
@@ -191,9 +191,11 @@ fn texts<'a>(frames: impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)>) -> Vec<(Fi
 }
 
 fn read_text(kind: u8, text: &[u8], page: &'static Encoding) -> String {
+    // Some programs end UTF-16 with a single zero byte.
+    let whole_units = &text[..text.len() / 2 * 2];
     match kind {
-        1 => utf_16(text, UTF_16LE),
-        2 => utf_16(text, UTF_16BE),
+        1 => UTF_16LE.decode(whole_units).0.into_owned(),
+        2 => UTF_16BE.decode(whole_units).0.into_owned(),
         _ => decode(text, page),
     }
 }
@@ -277,15 +279,23 @@ fn read_version_1(tag: &[u8; VERSION_1_BYTES]) -> MetadataRevision {
         (Field::Album, &tag[63..93]),
         (Field::Date, &tag[93..97]),
     ];
-    // Fields are padded with zeros or spaces. Spaces are trimmed later, for display.
-    let texts =
-        fields.map(|(field, text)| (field, text.split(|byte| *byte == 0).next().unwrap_or(text)));
+    let texts = fields.map(|(field, bytes)| (field, version_1_text(bytes)));
     let page = code_page(texts.iter().map(|(_, text)| *text));
     let texts = texts.map(|(field, text)| (field, decode(text, page)));
     // ID3v1.1 ends the comment with a zero and the track number.
     let track = (tag[125] == 0).then(|| (Field::TrackNumber, tag[126].to_string()));
     let genre = (Field::Genre, tag[127].to_string());
     revision(VERSION_1, texts.into_iter().chain(track).chain([genre]))
+}
+
+/// The text in a field of an ID3v1 tag, which is padded with zeros or spaces. Spaces are trimmed later, for display.
+fn version_1_text(field: &[u8]) -> &[u8] {
+    let text = field.split(|byte| *byte == 0).next().unwrap_or(field);
+    match str::from_utf8(field) {
+        // A text that is too long for its field is cut, even within a character.
+        Err(error) if text == field && error.error_len().is_none() => &text[..error.valid_up_to()],
+        _ => text,
+    }
 }
 
 /// Reader for an ID3v2 tag that symphonia's probe finds before the audio.
@@ -497,6 +507,17 @@ mod tests {
             for length in HEADER_BYTES..tag.len() {
                 let _ = titles(&tag[..length]);
             }
+        }
+    }
+
+    #[test]
+    fn title_that_version_1_cuts_within_a_character_stays_readable() {
+        let cut = &"Группа крови на рукаве".as_bytes()[..30];
+        for (title, expected) in [(cut, "Группа крови на"), (b"Caf\xE9", "Café")] {
+            let mut tag = [0; VERSION_1_BYTES];
+            tag[3..][..title.len()].copy_from_slice(title);
+            let tags = read_version_1(&tag).media.tags;
+            assert_eq!(tags[0].raw.value.to_string().trim_end(), expected);
         }
     }
 

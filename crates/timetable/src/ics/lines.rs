@@ -21,16 +21,16 @@ pub(super) struct Line {
 }
 
 /// Decodes a file without its zero bytes, and returns whether it had any. Exchange ends a text or the whole file with one.
-pub(super) fn text(file: &[u8], decode: fn(&[u8]) -> String) -> (String, bool) {
-    // `decode` takes any zero byte for a sign of UTF-16, in which the letters of a word are never adjacent bytes.
-    let is_narrow = file
-        .windows(6)
-        .any(|word| word.eq_ignore_ascii_case(b"BEGIN:"));
-    let mut bytes = file.to_vec();
-    bytes.retain(|byte| *byte != 0 || !is_narrow);
-    let text = decode(&with_whole_characters(&bytes));
-    let has_zeros = bytes.len() < file.len() || text.contains('\0');
-    (text.replace('\0', ""), has_zeros)
+pub(super) fn text(file: &[u8], decode: fn(&[u8]) -> String) -> Result<(String, bool), Refusal> {
+    let text = decode(&with_whole_characters(file));
+    let has_zeros = text.contains('\0');
+    // Without its zeros, UTF-16 would look like a calendar, but have wrong titles.
+    if has_zeros && !text.to_ascii_uppercase().contains("BEGIN:") {
+        return Err(Refusal::Invalid(
+            "this is not an iCalendar file, or is UTF-16 without a byte order mark; export the calendar as an .ics file in UTF-8".into(),
+        ));
+    }
+    Ok((text.replace('\0', ""), has_zeros))
 }
 
 /// Unfolds a text. A line without a colon becomes a name with an empty value.

@@ -105,7 +105,7 @@ pub fn read(
             MAX_BYTES >> 20
         )));
     }
-    let (text, has_zeros) = lines::text(file, decode);
+    let (text, has_zeros) = lines::text(file, decode)?;
     let (name, mut events) = events::read(&lines::read(&text)?)?;
     let doubts = ends::settle(&mut events, answers, place.today.unwrap_or(Date::MIN))?;
     let mut reader = Reader::new(place, &events);

@@ -4,12 +4,12 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// Decodes as the program does, which takes any zero byte for a sign of UTF-16.
+/// Decodes as the program does, which recognises UTF-16 by its byte order mark.
 fn decode(file: &[u8]) -> String {
     let units = file
         .chunks_exact(2)
         .map(|unit| u16::from_le_bytes([unit[0], unit[1]]));
-    let text = if file.contains(&0) {
+    let text = if file.starts_with(b"\xff\xfe") {
         String::from_utf16_lossy(&Vec::from_iter(units))
     } else {
         String::from_utf8_lossy(file).into()
@@ -393,7 +393,12 @@ fn warnings_about_faulty_events_are_limited() {
 #[test]
 fn zero_bytes_are_skipped_with_a_warning() {
     let file = calendar(&["SUMMARY:Easter|DTSTART:20270301"]);
-    let wide = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+    let wide = |text: &str| {
+        let marked = format!("\u{feff}{text}");
+        Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes))
+    };
+    let unmarked = read_bytes(&wide(&file)[2..]).unwrap_err().to_string();
+    assert!(unmarked.contains("without a byte order mark"), "{unmarked}");
     for (bytes, has_zeros) in [
         (format!("{file}\0").into_bytes(), true),
         (format!("\0{file}{}", "\0".repeat(4_000)).into_bytes(), true),

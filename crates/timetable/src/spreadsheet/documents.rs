@@ -10,8 +10,6 @@ const COPY: &str = "copy its table into a spreadsheet, and save that as .xlsx or
 /// The start of Microsoft's compound files: xls, doc, and any workbook with a password.
 const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
 const PICTURES: [&[u8]; 2] = [b"\x89PNG", b"\xff\xd8\xff"];
-/// In UTF-16, each digit and separator has a zero byte. A sheet has one in at least this many bytes, whatever its language.
-const UTF_16_BYTES_PER_ZERO: usize = 10;
 /// The starts of web pages and of XML, which some programs export under the name of a workbook.
 const MARKUP: [&str; 4] = ["<?xml", "<!doctype", "<html", "<table"];
 
@@ -34,16 +32,14 @@ pub(super) fn check_bytes(file: &[u8]) -> Result<(), Refusal> {
     }
 }
 
-/// Refuses a stray zero byte, which the decoder would take for a sign of UTF-16.
+/// Refuses a zero byte, unless a byte order mark announces UTF-16.
 fn check_zeros(file: &[u8]) -> Result<(), Refusal> {
-    let count = |bytes: &[u8], wanted: u8| bytes.iter().filter(|byte| **byte == wanted).count();
     let has_mark = matches!(file, [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]);
-    let is_utf_16 = has_mark || count(file, 0) * UTF_16_BYTES_PER_ZERO >= file.len();
     match file.iter().position(|byte| *byte == 0) {
-        Some(at) if !is_utf_16 => Err(grid::refuse(
-            1 + count(&file[..at], b'\n'),
+        Some(at) if !has_mark => Err(grid::refuse(
+            file[..at].split(|byte| *byte == b'\n').count(),
             format_args!(
-                "there is a zero byte, so the file is damaged or is not a text; {SAVE_AS}"
+                "there is a zero byte, so the file is damaged, is not a text, or is UTF-16 without a byte order mark; {SAVE_AS}"
             ),
         )),
         _ => Ok(()),

@@ -11,7 +11,7 @@ use percent_encoding::percent_decode_str;
 
 use super::reading::Failure;
 use crate::features::library::omissions::Reason;
-use crate::sources::files::playlists::{self, Kind};
+use crate::sources::files::playlists::{self, Kind, PlaylistError};
 use lanradio_catalog::MAX_PLAYLIST_ENTRIES;
 use lanradio_media::text::{decode, of_path};
 use lanradio_sys::shares::WatchedFile;
@@ -41,7 +41,11 @@ pub(super) fn entries(path: &Path, tops: &[String]) -> Result<Vec<String>, Failu
     }
     // Some programs give every playlist the same extension.
     let kind = Kind::sniff(&bytes).or(kind_of(path)).unwrap_or(Kind::M3u);
-    let parsed = playlists::parse(kind, &bytes, MAX_PLAYLIST_ENTRIES).map_err(|_| TOO_LARGE)?;
+    let parsed =
+        playlists::parse(kind, &bytes, MAX_PLAYLIST_ENTRIES).map_err(|error| match error {
+            PlaylistError::NotText(_) => Failure::Refused(Reason::Damaged),
+            _ => TOO_LARGE,
+        })?;
     let page = playlists::code_page(&bytes);
     let folder = path.parent().unwrap_or(path);
     let entries = parsed

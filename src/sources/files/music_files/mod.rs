@@ -231,13 +231,13 @@ fn read_playlist(
 ) -> Result<(Vec<Entry>, &'static Encoding), MusicError> {
     let bytes = budget.read(path)?;
     let kind = Kind::sniff(&bytes).unwrap_or(kind);
-    let parsed = playlists::parse(kind, &bytes, MAX_FILES);
-    let mut entries = parsed.map_err(|source| MusicError::Playlist {
+    let unusable = |source| MusicError::Playlist {
         path: path.to_owned(),
         source,
-    })?;
+    };
+    let text = Text::new(&bytes).map_err(|error| unusable(error.into()))?;
+    let mut entries = playlists::parse(kind, &bytes, MAX_FILES).map_err(unusable)?;
     budget.spend_entries(entries.iter().map(|entry| 1 + entry.mirrors.len()).sum())?;
-    let text = Text::new(&bytes);
     let has_line = |tag: &[u8]| text.lines().any(|line| line.starts_with(tag));
     if kind == Kind::M3u && has_line(b"#EXT-X-") {
         // A master playlist lists the same radio at several bitrates. A media playlist lists segments, which expire.

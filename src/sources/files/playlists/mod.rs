@@ -12,7 +12,7 @@ mod xml;
 
 use std::path::Path;
 
-use encoding_rs::Encoding;
+use encoding_rs::{Encoding, UTF_8};
 
 use super::names::{has_extension, has_scheme};
 pub use crate::base::error::music::PlaylistError;
@@ -49,7 +49,7 @@ pub struct Entry {
 impl Kind {
     /// Recognises a playlist by its first bytes. An M3U without a header is recognised only if it begins with an address.
     pub fn sniff(head: &[u8]) -> Option<Kind> {
-        let text = Text::new(&head[..head.len().min(512)]);
+        let text = Text::new(&head[..head.len().min(512)]).ok()?;
         let first = text.lines().next()?.to_ascii_lowercase();
         if first.starts_with(b"<") {
             xml::kind_of(&text)
@@ -80,9 +80,9 @@ impl Kind {
 /// The entries of a playlist in order, with the mirrors of each radio grouped.
 ///
 /// # Errors
-/// If it has more than `max_entries` locations, or if an XML format lacks its root element.
+/// If it is not a text, if it has more than `max_entries` locations, or if an XML format lacks its root element.
 pub fn parse(kind: Kind, bytes: &[u8], max_entries: usize) -> Result<Vec<Entry>, PlaylistError> {
-    let text = Text::new(bytes);
+    let text = Text::new(bytes)?;
     let mut drafts = match kind {
         Kind::M3u => lines::m3u(&text, max_entries),
         Kind::Pls => lines::pls(&text, max_entries),
@@ -94,7 +94,7 @@ pub fn parse(kind: Kind, bytes: &[u8], max_entries: usize) -> Result<Vec<Entry>,
 
 /// The code page of those locations in a playlist that are not UTF-8.
 pub(crate) fn code_page(bytes: &[u8]) -> &'static Encoding {
-    Text::new(bytes).page()
+    Text::new(bytes).map_or(UTF_8, |text| text.page())
 }
 
 /// An entry before mirrors are grouped.

@@ -49,6 +49,12 @@ fn m3u_has_titles_quotes_and_padding() {
 }
 
 #[test]
+fn utf_16_without_a_mark_is_refused() {
+    let error = parse(Kind::M3u, b"a\0.\0m\0p\x003\0\n\0", 9).unwrap_err();
+    assert!(error.to_string().ends_with("save it as UTF-8"), "{error}");
+}
+
+#[test]
 fn pls_is_ordered_by_its_numbers_unless_they_repeat() {
     let list = "[playlist]\nTitle2=Two\nFile10=c\nfile2 = b\nFile1=a\nTitle7=Orphan\nVersion=2";
     assert_eq!(entries(list), ["a", "b=Two", "c"]);

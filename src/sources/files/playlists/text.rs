@@ -4,16 +4,15 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8};
 
 use lanradio_media::tags::clean;
-use lanradio_media::text::{code_page, decode, utf_16};
+use lanradio_media::text::{NotText, code_page, decode};
 
 /// Longer values are neither paths nor addresses that a server would accept.
 pub(super) const MAX_VALUE_BYTES: usize = 8 << 10;
-/// Guessing a code page is slow, so it uses this many pieces of text, of this size.
-const SAMPLES: usize = 200;
-const SAMPLE_BYTES: usize = 512;
+/// An XML declaration ends within this many bytes.
+const DECLARATION_BYTES: usize = 512;
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Text in an ASCII-compatible encoding, with the code page of its non-ASCII bytes.
@@ -24,25 +23,26 @@ pub(crate) struct Text<'a> {
 
 impl<'a> Text<'a> {
     /// Detects the encoding.
-    pub(crate) fn new(bytes: &'a [u8]) -> Text<'a> {
-        // Zeros at the end are padding. Anywhere else they mean UTF-16.
+    ///
+    /// # Errors
+    /// If there are zero bytes other than padding at the end, and no byte order mark of UTF-16.
+    pub(crate) fn new(bytes: &'a [u8]) -> Result<Text<'a>, NotText> {
+        if Encoding::for_bom(bytes).is_some_and(|(encoding, _)| encoding != UTF_8) {
+            return Ok(Text {
+                bytes: decode(bytes, UTF_8).into_bytes().into(),
+                page: UTF_8,
+            });
+        }
         let end = bytes.iter().rposition(|byte| *byte != 0);
         let unpadded = &bytes[..end.map_or(0, |last| last + 1)];
         if unpadded.contains(&0) {
-            let text = utf_16(bytes, UTF_16LE);
-            return Text {
-                bytes: text.into_bytes().into(),
-                page: UTF_8,
-            };
+            return Err(NotText);
         }
-        let page = match std::str::from_utf8(unpadded) {
-            Ok(_) => UTF_8,
-            Err(_) => declared(unpadded).unwrap_or_else(|| guessed(unpadded)),
-        };
-        Text {
+        let pieces = unpadded.split(|byte| matches!(byte, b'\n' | b'\r' | b'<'));
+        Ok(Text {
             bytes: unpadded.into(),
-            page,
-        }
+            page: declared(unpadded).unwrap_or_else(|| code_page(pieces)),
+        })
     }
 
     /// The code page of values that are not UTF-8.
@@ -77,19 +77,9 @@ impl<'a> Text<'a> {
 
 /// The legacy code page that an XML declaration names.
 fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
-    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(SAMPLE_BYTES)]);
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(DECLARATION_BYTES)]);
     let (declaration, _) = head.split_once("?>")?;
     let (_, rest) = declaration.split_once("encoding=")?;
     let encoding = Encoding::for_label(rest.split(['"', '\'']).nth(1)?.as_bytes())?;
     (encoding != UTF_8 && encoding.is_ascii_compatible()).then_some(encoding)
-}
-
-fn guessed(bytes: &[u8]) -> &'static Encoding {
-    let pieces = bytes.split(|byte| matches!(byte, b'\n' | b'\r' | b'<'));
-    let samples: Vec<_> = pieces
-        .filter(|piece| std::str::from_utf8(piece).is_err())
-        .map(|piece| &piece[..piece.len().min(SAMPLE_BYTES)])
-        .take(SAMPLES)
-        .collect();
-    code_page(samples.iter().copied())
 }
