@@ -14,6 +14,7 @@ pub(crate) mod export_file;
 pub(crate) mod file_kind;
 pub mod key;
 pub(crate) mod settings_text;
+pub(crate) mod spelling;
 pub(crate) mod stall_timer;
 pub(crate) mod state_folder;
 pub(crate) mod storage;

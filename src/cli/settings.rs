@@ -14,12 +14,11 @@ use super::args::PLAYBACK_ROOM;
 use super::settings_files::is_open_to_others;
 use super::tree;
 use crate::base::settings_text::{Line, flag_name};
+use crate::base::spelling::suggestion;
 use crate::sources::files::names::in_home;
 use lanradio_sys::system::files::with_variables;
 use lanradio_sys::terminal::{cut, sanitize};
 
-/// A name is suggested for a misspelt one above this Jaro similarity. clap uses the same threshold.
-const MIN_SIMILARITY: f64 = 0.7;
 /// Errors truncate an invalid word to this many columns.
 const MAX_SHOWN_COLUMNS: usize = 40;
 /// Why a file that others can write must not name a program.
@@ -175,13 +174,6 @@ fn flag_named<'a>(
             .find(has_name)
             .ok_or_else(elsewhere)
     })
-}
-
-/// Asks whether the most similar of `names` was meant, if any is similar.
-pub(super) fn suggestion<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
-    let rated = names.map(|name| (strsim::jaro(wrong, name), name));
-    let (similarity, name) = rated.max_by(|a, b| a.0.total_cmp(&b.0))?;
-    (similarity > MIN_SIMILARITY).then(|| format!("did you mean '{name}'?"))
 }
 
 /// Validates a value with the flag's own parser. A key without a value acts like the bare flag.

@@ -10,8 +10,8 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 
 use super::args::PLAYBACK_ROOM;
-use super::settings::suggestion;
 use super::tree;
+use crate::base::spelling::suggestion;
 use crate::sources::files::music_files;
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;

@@ -157,7 +157,11 @@ pub(crate) fn of_early_bells(
 }
 
 /// The condition of music that rules name, and that the site lacks.
-pub(crate) fn of_missing_music(music: &str, kind: Option<MusicKind>) -> Condition {
+pub(crate) fn of_missing_music(
+    music: &str,
+    kind: Option<MusicKind>,
+    suggestion: Option<&str>,
+) -> Condition {
     let (text, remedy) = match kind {
         Some(kind) => (
             format!("the timetable cannot play the {kind} {music}, because it is missing or empty"),
@@ -167,6 +171,10 @@ pub(crate) fn of_missing_music(music: &str, kind: Option<MusicKind>) -> Conditio
             format!("the timetable cannot play {music}, because the library has no such songs"),
             "add them to the library, or choose other music for the rule",
         ),
+    };
+    let remedy = match suggestion {
+        Some(question) => format!("{question} If so, choose that for the rule. If not, {remedy}"),
+        None => remedy.into(),
     };
     Condition::new(Code::MusicCannotStart, text, remedy)
 }

@@ -61,6 +61,21 @@ fn renamed_folder_is_a_problem_and_plays_again_under_its_name() {
 }
 
 #[test]
+fn problem_of_music_that_is_spelled_differently_has_the_closest_name() {
+    let mut world = World::with(&["Brød/a", "Brřd/a", "Jazz/a"]);
+    let hall = world.listen("hall", &flags());
+    world.offer(hall, &["Brød/a", "Jazz/a"]);
+    world.run(6.0);
+    add_rules(&mut world, hall, vec![play("08:00-09:00", "Brød", false)]);
+    world.offer(hall, &["Brřd/a", "Jazz/a"]);
+    world.run(40.0);
+    let problems = world.problems(hall);
+    let shown = Vec::from_iter(problems.iter().map(|one| one.in_words()));
+    let expected = "the folder Brød, because it is missing or empty. Did you mean 'Brřd'?";
+    assert!(shown.concat().contains(expected), "{shown:?}");
+}
+
+#[test]
 fn rule_from_before_its_music_gets_a_kind_and_keeps_it_through_an_edit_without_one() {
     let (mut world, hall) = hall(&[]);
     import_jazz(&mut world, hall, "08:00-09:00");

@@ -2,6 +2,7 @@
 //!
 //! A rule gets the kind of its music when it is added, or as soon as the library shows it. From then on, only that kind is looked for.
 
+mod closest;
 mod meaning;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +47,8 @@ struct Check {
 }
 
 enum Finding {
-    Missing,
+    /// Nothing has this name. The text suggests the closest one.
+    Missing(Option<String>),
     /// The name has no kind, and stands only for the song with this title.
     SingleSong(String),
     /// Only a search finds the music, so it has no kind.
@@ -143,7 +145,11 @@ impl Music {
         }
         self.has_incomplete_rules = names.iter().any(|name| name.kind.is_none());
         let condition = |name: &Name| match &self.checked.get(name)?.finding {
-            Finding::Missing => Some(problems::of_missing_music(&name.text, name.kind)),
+            Finding::Missing(suggestion) => Some(problems::of_missing_music(
+                &name.text,
+                name.kind,
+                suggestion.as_deref(),
+            )),
             Finding::SingleSong(title) => Some(problems::of_single_song(&name.text, title)),
             Finding::Named(_) | Finding::Searched => None,
         };
@@ -221,7 +227,7 @@ impl Music {
     fn look_up(&self, name: &Name) -> Finding {
         let catalog = self.library.catalog();
         let Ok(meaning) = Meaning::of(name, &catalog, &self.saved) else {
-            return Finding::Missing;
+            return Finding::Missing(closest::suggest(name, &catalog, &self.saved));
         };
         match (meaning.single_song(), meaning.kind()) {
             (Some(song), _) => Finding::SingleSong(song.title().into()),
