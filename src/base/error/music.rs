@@ -123,8 +123,10 @@ pub enum PlaylistError {
     /// It exceeds the caller's limit.
     #[error("the playlist has more than {0} entries; use a shorter one")]
     TooLong(usize),
-    /// The root element of its format is missing.
-    #[error("this is not an XSPF, ASX or WPL playlist; export it again, or as M3U")]
+    /// The root element of its format is missing, or its markup cannot be read.
+    #[error(
+        "this is not an XSPF, ASX or WPL playlist, or it is damaged; export it again, or as M3U"
+    )]
     Malformed,
     /// It is not a text.
     #[error(transparent)]

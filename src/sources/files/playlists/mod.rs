@@ -3,7 +3,6 @@
 //! Locations are returned as written, and the caller resolves them. The parsers take linear time, and stop at the caller's limit.
 
 mod lines;
-mod markup;
 mod mirrors;
 #[cfg(test)]
 mod tests;
@@ -80,7 +79,7 @@ impl Kind {
 /// The entries of a playlist in order, with the mirrors of each radio grouped.
 ///
 /// # Errors
-/// If it is not a text, if it has more than `max_entries` locations, or if an XML format lacks its root element.
+/// If it is not a text, if it has more than `max_entries` locations, or if an XML format lacks its root element or is damaged.
 pub fn parse(kind: Kind, bytes: &[u8], max_entries: usize) -> Result<Vec<Entry>, PlaylistError> {
     let text = Text::new(bytes)?;
     let mut drafts = match kind {

@@ -88,6 +88,24 @@ fn asx_and_wpl_need_not_be_well_formed() {
 }
 
 #[test]
+fn xml_is_read_in_the_code_page_that_it_declares() {
+    let list = b"<?xml version='1.0' encoding='ISO-8859-1'?><playlist><track><location>El ni\xF1o</location>";
+    assert_eq!(entries(list), ["El niño"]);
+}
+
+#[test]
+fn references_are_replaced_beside_a_bare_ampersand() {
+    let asx = "<asx><entry><title>R&B &amp; Soul; &x;</title><ref href='a?b&c=&#49;&amp;d'/>";
+    assert_eq!(entries(asx), ["a?b&c=1&d=R&B & Soul; &x;"]);
+}
+
+#[test]
+fn damaged_markup_is_refused_instead_of_losing_the_later_entries() {
+    let asx = br#"<asx><entry><ref href="a""/></entry><entry><ref href="b"/></entry></asx>"#;
+    assert_eq!(parse(Kind::Asx, asx, 9), Err(PlaylistError::Malformed));
+}
+
+#[test]
 fn addresses_of_one_name_are_one_radio() {
     let pls = "[playlist]\nFile1=http://a/one\nLength1=-1\nFile2=http://a/two\nLength2=-1";
     assert_eq!(entries(pls), ["a/one|a/two"]);

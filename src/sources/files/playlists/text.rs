@@ -5,14 +5,14 @@
 use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8};
+use quick_xml::Reader;
+use quick_xml::events::Event;
 
 use lanradio_media::tags::clean;
 use lanradio_media::text::{NotText, code_page, decode};
 
 /// Longer values are neither paths nor addresses that a server would accept.
 pub(super) const MAX_VALUE_BYTES: usize = 8 << 10;
-/// An XML declaration ends within this many bytes.
-const DECLARATION_BYTES: usize = 512;
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Text in an ASCII-compatible encoding, with the code page of its non-ASCII bytes.
@@ -50,8 +50,10 @@ impl<'a> Text<'a> {
         self.page
     }
 
-    pub(super) fn bytes(&self) -> &[u8] {
-        &self.bytes
+    /// Decodes an XML document, tag by tag.
+    pub(super) fn markup(&self) -> String {
+        let pieces = self.bytes.split_inclusive(|byte| *byte == b'<');
+        pieces.map(|piece| decode(piece, self.page)).collect()
     }
 
     /// The lines that are not empty, trimmed. Files that were joined have byte order marks in the middle.
@@ -77,9 +79,10 @@ impl<'a> Text<'a> {
 
 /// The legacy code page that an XML declaration names.
 fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
-    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(DECLARATION_BYTES)]);
-    let (declaration, _) = head.split_once("?>")?;
-    let (_, rest) = declaration.split_once("encoding=")?;
-    let encoding = Encoding::for_label(rest.split(['"', '\'']).nth(1)?.as_bytes())?;
+    let Ok(Event::Decl(declaration)) = Reader::from_reader(bytes.trim_ascii_start()).read_event()
+    else {
+        return None;
+    };
+    let encoding = Encoding::for_label(declaration.encoding()?.ok()?.as_bytes())?;
     (encoding != UTF_8 && encoding.is_ascii_compatible()).then_some(encoding)
 }

@@ -1,36 +1,34 @@
 //! Parser for the XML playlist formats: XSPF, ASX and WPL.
+//!
+//! Most ASX files are not well-formed: they mix letter case, and leave `&` unescaped. The reader therefore checks as little as it can. It
+//! expands no declared entities.
 
-use super::markup::{Content, Tag, tags, unescaped};
+use quick_xml::Reader;
+use quick_xml::escape::unescape;
+use quick_xml::events::{BytesStart, Event};
+
 use super::text::{MAX_VALUE_BYTES, Text};
 use super::{Draft, Kind, Length, PlaylistError};
 use lanradio_media::tags::clean;
 
 /// What a tag means for the playlist.
-enum Meaning<'a> {
+enum Meaning {
     /// An entry begins.
     Begin,
     /// The current entry ends.
     End,
     /// A whole entry in one tag.
-    Single(Content<'a>),
+    Single(String),
     /// A location of the current entry. Further ones are its mirrors.
-    Location(Content<'a>),
-    Title(Content<'a>),
-    Artist(Content<'a>),
-    Duration(Content<'a>),
+    Location(String),
+    Title(String),
+    Artist(String),
+    Duration(String),
 }
 
 /// The format that the root element stands for.
 pub(super) fn kind_of(text: &Text<'_>) -> Option<Kind> {
-    let root = tags(text.bytes()).next()?;
-    let roots = [
-        ("playlist", Kind::Xspf),
-        ("asx", Kind::Asx),
-        ("smil", Kind::Wpl),
-    ];
-    roots
-        .into_iter()
-        .find_map(|(name, kind)| root.is(name).then_some(kind))
+    root_of(&mut reader_of(&text.markup()))
 }
 
 /// Parses a playlist. A truncated one yields the entries that it has.
@@ -39,22 +37,20 @@ pub(super) fn parse(
     text: &Text<'_>,
     max_entries: usize,
 ) -> Result<Vec<Draft>, PlaylistError> {
-    if kind_of(text) != Some(kind) {
+    let document = text.markup();
+    let mut reader = reader_of(&document);
+    if root_of(&mut reader) != Some(kind) {
         return Err(PlaylistError::Malformed);
     }
-    let string = |content: Content<'_>| match content {
-        Content::Escaped(bytes) => unescaped(&text.decode(bytes.trim_ascii())),
-        Content::Literal(bytes) => text.decode(bytes.trim_ascii()),
-    };
     // The first name counts, because an extension may nest elements of the same name.
-    let fill = |name: &mut Option<String>, content: Content<'_>| {
-        *name = name.take().or_else(|| clean(&string(content)));
+    let fill = |name: &mut Option<String>, text: String| {
+        *name = name.take().or_else(|| clean(&text));
     };
     let mut drafts = Vec::<Draft>::new();
     let mut mirrors = 0;
     let mut is_in_entry = false;
     let mut list_title = None;
-    for meaning in tags(text.bytes()).filter_map(|tag| meaning_of(kind, &tag)) {
+    while let Some(meaning) = next_meaning(kind, &mut reader, &document)? {
         match (meaning, drafts.last_mut().filter(|_| is_in_entry)) {
             (Meaning::Begin, _) => {
                 drafts.push(Draft::default());
@@ -63,12 +59,12 @@ pub(super) fn parse(
             (Meaning::End, _) => is_in_entry = false,
             (Meaning::Single(location), _) => {
                 let mut draft = Draft::default();
-                draft.entry.location = string(location).into_bytes();
+                draft.entry.location = location.into_bytes();
                 drafts.push(draft);
                 is_in_entry = false;
             }
             (Meaning::Location(location), Some(draft)) => {
-                let location = string(location).into_bytes();
+                let location = location.into_bytes();
                 if draft.entry.location.is_empty() {
                     draft.entry.location = location;
                 } else if (1..=MAX_VALUE_BYTES).contains(&location.len()) {
@@ -81,7 +77,7 @@ pub(super) fn parse(
             (Meaning::Artist(artist), Some(draft)) => fill(&mut draft.entry.artist, artist),
             (Meaning::Duration(number), Some(draft)) => {
                 // ASX writes hours, minutes and seconds.
-                draft.length = Length::parse(&string(number).replace(':', ""));
+                draft.length = Length::parse(&number.replace(':', ""));
             }
             (Meaning::Location(_) | Meaning::Artist(_) | Meaning::Duration(_), None) => {}
         }
@@ -96,19 +92,100 @@ pub(super) fn parse(
     Ok(drafts)
 }
 
-fn meaning_of<'a>(kind: Kind, tag: &Tag<'a>) -> Option<Meaning<'a>> {
-    let is_entry = tag.is(if kind == Kind::Xspf { "track" } else { "entry" });
-    Some(match kind {
-        _ if tag.is_end => return is_entry.then_some(Meaning::End),
-        Kind::Xspf | Kind::Asx if is_entry => Meaning::Begin,
-        Kind::Xspf | Kind::Asx if tag.is("title") => Meaning::Title(tag.content()),
-        Kind::Xspf if tag.is("location") => Meaning::Location(tag.content()),
-        Kind::Xspf if tag.is("creator") => Meaning::Artist(tag.content()),
-        Kind::Xspf if tag.is("duration") => Meaning::Duration(tag.content()),
-        Kind::Asx if tag.is("ref") => Meaning::Location(tag.attribute("href")?),
-        Kind::Asx if tag.is("entryref") => Meaning::Single(tag.attribute("href")?),
-        Kind::Asx if tag.is("duration") => Meaning::Duration(tag.attribute("value")?),
-        Kind::Wpl if tag.is("media") => Meaning::Single(tag.attribute("src")?),
+fn reader_of(document: &str) -> Reader<&[u8]> {
+    let mut reader = Reader::from_str(document);
+    let config = reader.config_mut();
+    config.allow_dangling_amp = true;
+    config.allow_unmatched_ends = true;
+    config.check_end_names = false;
+    reader
+}
+
+/// Reads up to the root element, and returns the format that it stands for.
+fn root_of(reader: &mut Reader<&[u8]>) -> Option<Kind> {
+    let root = loop {
+        match reader.read_event().ok()? {
+            Event::Start(tag) | Event::Empty(tag) => break tag,
+            Event::Eof => return None,
+            _ => {}
+        }
+    };
+    match root.local_name().as_ref().to_ascii_lowercase().as_str() {
+        "playlist" => Some(Kind::Xspf),
+        "asx" => Some(Kind::Asx),
+        "smil" => Some(Kind::Wpl),
+        _ => None,
+    }
+}
+
+/// Reads up to the next tag that means something. `None` at the end of the document.
+fn next_meaning(
+    kind: Kind,
+    reader: &mut Reader<&[u8]>,
+    document: &str,
+) -> Result<Option<Meaning>, PlaylistError> {
+    let entry = if kind == Kind::Xspf { "track" } else { "entry" };
+    loop {
+        let unread = *reader.get_ref();
+        let meaning = match reader.read_event() {
+            Ok(Event::Start(tag) | Event::Empty(tag)) => {
+                let following = &document[document.len() - reader.get_ref().len()..];
+                meaning_of(kind, &tag, following)
+            }
+            Ok(Event::End(tag)) if tag.local_name().as_ref().eq_ignore_ascii_case(entry) => {
+                Some(Meaning::End)
+            }
+            Ok(Event::Eof) => return Ok(None),
+            Ok(_) => None,
+            // The document is cut off within a tag.
+            Err(_) if !unread.contains(&b'>') => return Ok(None),
+            Err(_) => return Err(PlaylistError::Malformed),
+        };
+        if meaning.is_some() {
+            return Ok(meaning);
+        }
+    }
+}
+
+fn meaning_of(kind: Kind, tag: &BytesStart<'_>, following: &str) -> Option<Meaning> {
+    let name = tag.local_name().as_ref().to_ascii_lowercase();
+    Some(match (kind, name.as_str()) {
+        (Kind::Xspf, "track") | (Kind::Asx, "entry") => Meaning::Begin,
+        (Kind::Xspf | Kind::Asx, "title") => Meaning::Title(content(following)),
+        (Kind::Xspf, "location") => Meaning::Location(content(following)),
+        (Kind::Xspf, "creator") => Meaning::Artist(content(following)),
+        (Kind::Xspf, "duration") => Meaning::Duration(content(following)),
+        (Kind::Asx, "ref") => Meaning::Location(attribute(tag, "href")?),
+        (Kind::Asx, "entryref") => Meaning::Single(attribute(tag, "href")?),
+        (Kind::Asx, "duration") => Meaning::Duration(attribute(tag, "value")?),
+        (Kind::Wpl, "media") => Meaning::Single(attribute(tag, "src")?),
         _ => return None,
     })
+}
+
+/// The value of the attribute with this name, in any letter case.
+fn attribute(tag: &BytesStart<'_>, name: &str) -> Option<String> {
+    let mut attributes = tag.html_attributes();
+    let mut valid = attributes.with_checks(false).flatten();
+    let found = valid.find(|attribute| attribute.key.as_ref().eq_ignore_ascii_case(name))?;
+    Some(unescaped(&found.value))
+}
+
+/// The CDATA section or the text that follows a tag.
+fn content(following: &str) -> String {
+    match Reader::from_str(following.trim_ascii_start()).read_event() {
+        Ok(Event::CData(section)) => section.into_inner().trim_ascii().to_owned(),
+        _ => unescaped(following.split('<').next().unwrap_or_default()),
+    }
+}
+
+/// Trims a text and replaces its references. They are replaced one by one, because `unescape` refuses a text with a bare `&`.
+fn unescaped(text: &str) -> String {
+    let mut plain = String::new();
+    for piece in text.trim_ascii().split_inclusive(';') {
+        let (before, reference) = piece.split_at(piece.rfind('&').unwrap_or(0));
+        plain += before;
+        plain += &unescape(reference).unwrap_or(reference.into());
+    }
+    plain
 }
