@@ -5,16 +5,21 @@
 //! for a reading, which is dated by the server.
 
 mod connection;
-mod library;
+mod environment;
 mod position;
+mod socket;
 mod target;
+#[cfg(test)]
+mod tests;
 
 use std::ffi::CString;
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
+
+use pulseaudio::protocol::PlaybackLatency;
 
 use crate::clock::Clock;
-use connection::Connection;
+use connection::{Connection, FRAME_BYTES};
 use lanradio_wire::time::Instant;
 use position::Position;
 use target::Target;
@@ -38,7 +43,7 @@ impl PulseStream {
     /// Connects to the server and the sink of one of ALSA's PulseAudio devices. A `sink` replaces that of the device.
     ///
     /// # Errors
-    /// If the device is of another kind, libpulse is not installed, or the server is not a real PulseAudio or refuses the stream.
+    /// If the device is of another kind, or the server has no Unix socket, is not a real PulseAudio or refuses the stream.
     pub fn open(
         device: &str,
         sink: Option<&str>,
@@ -73,11 +78,10 @@ impl PulseStream {
             if left.is_zero() {
                 return Ok(None);
             }
-            self.connection.run(left)?;
-            if self.connection.take_reply()
+            if let Some(reading) = self.connection.run(left)?
                 && let Some(requested_at) = self.requested_at.take()
             {
-                self.handle_reply(requested_at);
+                self.handle_reading(&reading, requested_at);
             }
             if self.connection.take_underrun() {
                 self.position = Position::default();
@@ -104,13 +108,16 @@ impl PulseStream {
         Ok(())
     }
 
-    fn handle_reply(&mut self, requested_at: Instant) {
-        let Some(reading) = self.connection.reading() else {
+    /// Handles the server's report that the byte at `read_offset` is heard `sink_usec` after `remote_time`.
+    fn handle_reading(&mut self, reading: &PlaybackLatency, requested_at: Instant) {
+        let (true, Ok(offset)) = (reading.playing, u64::try_from(reading.read_offset)) else {
             self.position = Position::default();
             return;
         };
-        let taken = self.clock.arrival(Some(reading.taken_at), requested_at);
+        let stamp = reading.remote_time.duration_since(UNIX_EPOCH).ok();
+        let taken = self.clock.arrival(stamp, requested_at);
+        let heard_at = taken.at + Duration::from_micros(reading.sink_usec);
         self.position
-            .handle_reading(reading.frame, taken.at + reading.latency);
+            .handle_reading(offset / u64::from(FRAME_BYTES), heard_at);
     }
 }

@@ -13,7 +13,7 @@ use alsa_sys::{
 /// The most definitions that are followed, since they may form a circle.
 const MAX_DEPTH: u32 = 8;
 
-/// Where a stream plays. `None` leaves the choice to libpulse.
+/// Where a stream plays. `None` stands for the default.
 #[derive(Debug)]
 pub(super) struct Target {
     pub(super) server: Option<CString>,

@@ -1,0 +1,104 @@
+//! What PulseAudio's clients take from the environment: the server's socket, the cookie, and the properties of a stream.
+
+use std::env;
+use std::ffi::{CStr, CString, OsStr};
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use pulseaudio::protocol::{Prop, Props};
+
+/// The socket of a server that runs for all users.
+const SYSTEM_SOCKET: &str = "/var/run/pulse/native";
+const COOKIE_BYTES: usize = 256;
+
+/// The socket of `server`, or of the default server.
+///
+/// `pulseaudio::socket_path_from_env` would choose the local server although `PULSE_SERVER` names another computer.
+pub(super) fn socket_path(server: Option<&CStr>) -> io::Result<PathBuf> {
+    let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
+    let server = server.map(|server| OsStr::from_bytes(server.to_bytes()).to_owned());
+    if let Some(server) = server.or_else(|| variable("PULSE_SERVER")) {
+        let address = server.as_bytes();
+        return match address.strip_prefix(b"unix:").unwrap_or(address) {
+            path @ [b'/', ..] => Ok(OsStr::from_bytes(path).into()),
+            _ => Err(io::Error::other("the server is not a Unix socket")),
+        };
+    }
+    let folder = variable("PULSE_RUNTIME_PATH")
+        .map(PathBuf::from)
+        .or_else(|| variable("XDG_RUNTIME_DIR").map(|folder| Path::new(&folder).join("pulse")));
+    let own = folder.map(|folder| folder.join("native"));
+    Ok(own
+        .filter(|socket| socket.exists())
+        .unwrap_or_else(|| SYSTEM_SOCKET.into()))
+}
+
+/// The user's cookie. Without one it is all zeros, because the server insists on the length even if it needs no cookie.
+pub(super) fn cookie() -> Vec<u8> {
+    let mut cookie = vec![0; COOKIE_BYTES];
+    if let Some(path) = pulseaudio::cookie_path_from_env() {
+        // If the server needs the cookie, it refuses the connection.
+        let _ = File::open(path).and_then(|mut file| file.read_exact(&mut cookie));
+    }
+    cookie
+}
+
+/// The properties of the client and its stream.
+pub(super) fn properties() -> io::Result<Props> {
+    let mut properties = Props::new();
+    properties.set(Prop::ApplicationName, c"lanradio");
+    properties.set(Prop::MediaName, c"lanradio");
+    // A muted stream is found by this.
+    let id = CString::new(std::process::id().to_string())?;
+    properties.set(Prop::ApplicationProcessId, id);
+    for list in ["PULSE_PROP", "PULSE_PROP_OVERRIDE"]
+        .iter()
+        .flat_map(env::var)
+    {
+        set_properties(&mut properties, &list)
+            .ok_or_else(|| io::Error::other(format!("cannot read the properties {list:?}")))?;
+    }
+    Ok(properties)
+}
+
+/// Sets the properties in a `list` such as `media.role=music media.name='Back room'`.
+fn set_properties(properties: &mut Props, list: &str) -> Option<()> {
+    for word in shlex::split(list)? {
+        let (key, value) = word.split_once('=')?;
+        let value = CString::new(value).ok()?;
+        properties.set_bytes(CString::new(key).ok()?, value.as_bytes_with_nul());
+    }
+    Some(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn server_on_another_computer_is_not_replaced_by_the_local_one() {
+        for server in [c"unix:/tmp/sound", c"/tmp/sound"] {
+            assert_eq!(socket_path(Some(server)).unwrap(), Path::new("/tmp/sound"));
+        }
+        for server in [c"attic", c"tcp:attic:4713"] {
+            assert!(socket_path(Some(server)).is_err(), "{server:?}");
+        }
+    }
+
+    #[test]
+    fn properties_may_be_quoted() {
+        let mut properties = Props::new();
+        let list = r#"media.role=music media.name='Back room' application.name="Tom's = bar""#;
+        set_properties(&mut properties, list).unwrap();
+        for (property, value) in [
+            (Prop::MediaRole, c"music"),
+            (Prop::MediaName, c"Back room"),
+            (Prop::ApplicationName, c"Tom's = bar"),
+        ] {
+            assert_eq!(properties.get(property), Some(value.to_bytes_with_nul()));
+        }
+        assert_eq!(set_properties(&mut properties, "media.name='open"), None);
+    }
+}
