@@ -1,14 +1,13 @@
 //! HTTP addresses as people, playlists and redirects write them.
 //!
-//! Like a browser, the parser escapes spaces and bytes beyond ASCII instead of refusing them. Nothing that it returns can break out of a
-//! request line or a header.
+//! The `url` crate reads them as a browser does. Control characters and bytes beyond ASCII are escaped first, so that a name in any
+//! encoding reaches its server unchanged, and nothing can break out of a request line or a header.
 
-use std::net::Ipv6Addr;
 use std::path::Path;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_decode_str, percent_encode};
-use unicode_normalization::UnicodeNormalization;
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
+use url::{Position, Url};
 
 use lanradio_sys::system::console;
 use lanradio_sys::terminal::sanitize;
@@ -22,71 +21,48 @@ const MAX_HOST_BYTES: usize = 255;
 
 /// An absolute HTTP or HTTPS address. It has no `Debug` or `Display`, because it may hold a password.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Address {
-    is_secure: bool,
-    /// `user:password`, with its percent escapes.
-    login: Option<String>,
-    /// In lower-case ASCII; an IPv6 address has its brackets.
-    host: String,
-    port: u16,
-    /// The escaped path and query.
-    target: String,
-}
+pub(crate) struct Address(Url);
 
 impl Address {
     /// Parses an absolute address. `None` if it is malformed or has another scheme.
     pub(crate) fn parse(address: &str) -> Option<Address> {
-        Address::absolute(&escape(address.as_bytes())?)
+        Address::new(Url::parse(&prepare(address.as_bytes())?).ok()?)
     }
 
-    /// Resolves a redirect or a playlist entry against this address (RFC 3986, section 5.2).
+    /// Resolves a redirect or a playlist entry against this address.
     ///
     /// The login is kept only for the same server. `None` for any scheme but HTTP and HTTPS, so the result is never a local file.
     pub(crate) fn join(&self, reference: &[u8]) -> Option<Address> {
-        let reference = escape(reference)?;
-        let mut joined = if reference.starts_with("//") {
-            Address::absolute(&format!("{}:{reference}", self.scheme()))?
-        } else if has_scheme(&reference) {
-            Address::absolute(&reference)?
-        } else {
-            let base = match reference.as_bytes().first() {
-                None => &self.target,
-                Some(b'/' | b'\\') => "",
-                Some(b'?') => self.path(),
-                Some(_) => self.folder(),
-            };
-            Address {
-                target: normalise(&format!("{base}{reference}")),
-                ..self.clone()
-            }
-        };
-        let is_upgrade = joined.is_secure && (self.port, joined.port) == (80, 443);
-        let is_same_port = (joined.is_secure, joined.port) == (self.is_secure, self.port);
-        if joined.login.is_none() && joined.host == self.host && (is_same_port || is_upgrade) {
-            joined.login.clone_from(&self.login);
+        let mut joined = Address::new(self.0.join(&prepare(reference)?).ok()?)?;
+        let is_upgrade = joined.is_secure() && (self.port(), joined.port()) == (80, 443);
+        let is_same_port = (joined.is_secure(), joined.port()) == (self.is_secure(), self.port());
+        if !joined.has_login() && joined.host() == self.host() && (is_same_port || is_upgrade) {
+            joined.0.set_username(self.0.username()).ok()?;
+            joined.0.set_password(self.0.password()).ok()?;
         }
         Some(joined)
     }
 
     pub(crate) fn is_secure(&self) -> bool {
-        self.is_secure
+        self.0.scheme() == "https"
     }
 
+    /// The host in lower-case ASCII. An IPv4 address is in dotted decimal, and an IPv6 address has its brackets.
     pub(crate) fn host(&self) -> &str {
-        &self.host
+        &self.0[Position::BeforeHost..Position::AfterHost]
     }
 
     pub(crate) fn port(&self) -> u16 {
-        self.port
+        self.0.port_or_known_default().unwrap_or_default()
     }
 
     /// The path and the query, for a request line.
     pub(crate) fn target(&self) -> &str {
-        &self.target
+        &self.0[Position::BeforePath..Position::AfterQuery]
     }
 
     pub(crate) fn path(&self) -> &str {
-        self.target.split('?').next().unwrap_or_default()
+        self.0.path()
     }
 
     /// The path up to and including its last slash.
@@ -96,39 +72,32 @@ impl Address {
     }
 
     /// The host, and the port unless it is the default: the value of a Host header.
-    pub(crate) fn authority(&self) -> String {
-        match (self.is_secure, self.port) {
-            (false, 80) | (true, 443) => self.host.clone(),
-            _ => self.server(),
-        }
+    pub(crate) fn authority(&self) -> &str {
+        &self.0[Position::BeforeHost..Position::AfterPort]
     }
 
     /// The host and the port.
     pub(crate) fn server(&self) -> String {
-        format!("{}:{}", self.host, self.port)
+        format!("{}:{}", self.host(), self.port())
     }
 
     /// The scheme and the authority.
     pub(crate) fn origin(&self) -> String {
-        format!("{}://{}", self.scheme(), self.authority())
+        self.0.origin().ascii_serialization()
     }
 
     /// The whole address, including its login.
     pub(crate) fn with_login(&self) -> String {
-        let login = self.login.as_ref().map(|login| format!("{login}@"));
-        let scheme = self.scheme();
-        let login = login.unwrap_or_default();
-        format!("{scheme}://{login}{}{}", self.authority(), self.target)
+        self.0.to_string()
     }
 
     /// The value of an Authorization header, if the address has a login (RFC 7617).
     pub(crate) fn authorization(&self) -> Option<String> {
-        let login = self.login.as_ref()?;
-        let mut decoded: Vec<u8> = percent_decode(login.as_bytes()).collect();
-        if !login.contains(':') {
-            decoded.push(b':');
-        }
-        Some(format!("Basic {}", BASE64_STANDARD.encode(decoded)))
+        let password = self.0.password().unwrap_or_default();
+        let login = format!("{}:{password}", self.0.username());
+        let decoded: Vec<u8> = percent_decode_str(&login).collect();
+        self.has_login()
+            .then(|| format!("Basic {}", BASE64_STANDARD.encode(decoded)))
     }
 
     /// The address for messages and titles: without scheme, login and query.
@@ -138,35 +107,15 @@ impl Address {
         sanitize(&format!("{}{path}", self.authority()))
     }
 
-    fn scheme(&self) -> &'static str {
-        if self.is_secure { "https" } else { "http" }
+    /// `None` if the host is a name that no lookup could find. The URL standard allows any length, and most punctuation.
+    fn new(url: Url) -> Option<Address> {
+        let name = url.domain().unwrap_or_default();
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+        (name.len() <= MAX_HOST_BYTES && name.chars().all(is_allowed)).then_some(Address(url))
     }
 
-    fn absolute(address: &str) -> Option<Address> {
-        let (scheme, rest) = address.split_once("://")?;
-        let is_secure = match scheme.to_ascii_lowercase().as_str() {
-            "https" => true,
-            // Shoutcast's own name for HTTP, in redirects and playlists.
-            "http" | "icy" => false,
-            _ => return None,
-        };
-        let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        let (login, server) = authority.rsplit_once('@').unwrap_or(("", authority));
-        let (host, port) = match server.rsplit_once(':') {
-            Some((host, port)) if !port.contains(']') => (host, port),
-            _ => (server, ""),
-        };
-        Some(Address {
-            is_secure,
-            login: (!login.is_empty()).then(|| login.replace('@', "%40")),
-            host: ascii_host(host)?,
-            port: match (port, is_secure) {
-                ("", false) => 80,
-                ("", true) => 443,
-                (port, _) => port.parse().ok()?,
-            },
-            target: normalise(target),
-        })
+    fn has_login(&self) -> bool {
+        !self.0.username().is_empty() || self.0.password().is_some()
     }
 }
 
@@ -178,6 +127,32 @@ pub(crate) fn address_of(word: &Path) -> Option<&str> {
             .iter()
             .any(|ours| ours.eq_ignore_ascii_case(scheme))
     })
+}
+
+/// Rewrites a reference so that `url` reads it as it was meant. `None` if it is too long, has another scheme or lacks its host.
+fn prepare(reference: &[u8]) -> Option<String> {
+    let reference = escape(reference)?;
+    if !has_scheme(&reference) && !reference.starts_with("//") {
+        // The dot keeps the start of `Live: a.mp3` from being read as a scheme.
+        let is_name = reference.starts_with(|c: char| c.is_ascii_alphabetic());
+        return Some(if is_name {
+            format!("./{reference}")
+        } else {
+            reference
+        });
+    }
+    let (scheme, rest) = reference.split_once("//")?;
+    let scheme = match scheme.to_ascii_lowercase().as_str() {
+        "" | "http:" | "https:" => scheme,
+        // Shoutcast's own name for HTTP, in redirects and playlists.
+        "icy:" => "http:",
+        _ => return None,
+    };
+    // `url` skips extra slashes, and ends the authority at a backslash, as in `DOMAIN\user:password`. Either could move a password into
+    // the path, which messages show.
+    let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+    let authority = authority.replace('\\', "%5C");
+    (!authority.is_empty()).then(|| format!("{scheme}//{authority}{target}"))
 }
 
 /// Escapes a reference and drops its fragment. `None` if it is too long.
@@ -192,46 +167,6 @@ fn has_scheme(reference: &str) -> bool {
         let is_name = |c: char| c.is_ascii_alphanumeric() || "+-.".contains(c);
         scheme.chars().all(is_name) && rest.starts_with(['/', '\\'])
     })
-}
-
-/// Makes the path absolute, and removes its dot segments. As in a browser, a backslash separates segments too.
-fn normalise(target: &str) -> String {
-    let (path, query) = target.split_at(target.find('?').unwrap_or(target.len()));
-    let mut segments = Vec::new();
-    for segment in path.split(['/', '\\']).skip(1) {
-        match segment {
-            "." => {}
-            ".." => _ = segments.pop(),
-            segment => segments.push(segment),
-        }
-    }
-    if path.ends_with("/.") || path.ends_with("/..") {
-        segments.push("");
-    }
-    format!("/{}{query}", segments.join("/"))
-}
-
-/// The name to look up for an escaped host: lower case, with Punycode for labels beyond ASCII (RFC 3492).
-fn ascii_host(host: &str) -> Option<String> {
-    if let Some(ip) = host.strip_prefix('[') {
-        let ip: Ipv6Addr = ip.strip_suffix(']')?.parse().ok()?;
-        return Some(format!("[{ip}]"));
-    }
-    let host = percent_decode_str(host).decode_utf8().ok()?;
-    if !(1..=MAX_HOST_BYTES).contains(&host.len()) {
-        return None;
-    }
-    let host: String = host.to_lowercase().nfc().collect();
-    let labels = host.split('.').map(|label| {
-        if label.is_ascii() {
-            Some(label.to_owned())
-        } else {
-            Some(format!("xn--{}", punycode::encode(label).ok()?))
-        }
-    });
-    let host = labels.collect::<Option<Vec<_>>>()?.join(".");
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-    host.chars().all(is_allowed).then_some(host)
 }
 
 /// An address as others may see it: without password and query.
@@ -273,6 +208,9 @@ mod tests {
             (b"/k\xfcche", "https://x/k%FCche"),
             (b"/a\r\nb: c", "https://x/a%0D%0Ab:%20c"),
             (b"//z/a", "https://z/a"),
+            (b"\\\\z\\a", "https://z/a"),
+            (b"http://0x7f.1/", "http://127.0.0.1/"),
+            (b"#top", "https://x/y/list.m3u?a=/b"),
             (b" HTTP://Z:80?a ", "http://z/?a"),
             (b"icy://z:8000/;", "http://z:8000/;"),
             (b"http://[0::1]:81", "http://[::1]:81/"),
@@ -304,6 +242,9 @@ mod tests {
             "http://a:99999/",
             "http://[::1",
             "http://a%0d%0a/",
+            "http://a,b/",
+            &format!("http://{}example/", "a.".repeat(MAX_HOST_BYTES / 2)),
+            &format!("http://x/{}", "a".repeat(MAX_BYTES)),
         ] {
             assert!(Address::parse(address).is_none(), "{address}");
         }
@@ -317,6 +258,9 @@ mod tests {
             ("http://me:pw@x/", "https://x/a", true),
             ("http://me:pw@x/", "http://x:81/a", false),
             ("http://me:pw@x/", "//y/a", false),
+            ("http://me:pw@x/", "\\\\y\\a", false),
+            ("http://me:pw@x/", "/\\y/a", false),
+            ("http://me:pw@x/", "//you@x/a", false),
             ("http://me:pw@x/", "http://a.x/a", false),
             ("https://me:pw@x/", "http://x/a", false),
         ] {
@@ -331,10 +275,24 @@ mod tests {
             ("me:p%40ss%3A%2F", "me:p@ss:/"),
             ("me@home:100% süß", "me@home:100% süß"),
             ("token", "token:"),
+            (":a=b;c:d", ":a=b;c:d"),
+            ("school\\me:1\\2", "school\\me:1\\2"),
         ] {
             let address = Address::parse(&format!("http://{login}@x/")).unwrap();
             let expected = format!("Basic {}", BASE64_STANDARD.encode(sent));
             assert_eq!(address.authorization(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn login_with_slashes_or_backslashes_is_not_shown() {
+        for login in [
+            "school\\me:secret",
+            "me:1\\secret",
+            "me:\\sec/ret",
+            "/me:1/secret",
+        ] {
+            assert_eq!(shown(&format!("http://{login}@x/a")), "x/a");
         }
     }
 }

@@ -129,26 +129,10 @@ fn is_local((own, mask): (IpAddr, IpAddr), ip: IpAddr) -> bool {
 /// The IP address of a host that needs no lookup.
 fn literal(host: &str) -> Option<IpAddr> {
     let host = host.trim_end_matches('.');
-    match host.strip_prefix('[') {
-        Some(v6) => v6.strip_suffix(']')?.parse().ok(),
-        None if host.rsplit('.').next() == Some("localhost") => Some(Ipv4Addr::LOCALHOST.into()),
-        None => ipv4(host).map(Into::into),
+    if host.rsplit('.').next() == Some("localhost") {
+        return Some(Ipv4Addr::LOCALHOST.into());
     }
-}
-
-/// Parses like `inet_aton`: one to four decimal, octal or hexadecimal numbers, of which the last fills the remaining bytes.
-fn ipv4(host: &str) -> Option<Ipv4Addr> {
-    let number = |part: &str| match part.strip_prefix("0x") {
-        Some(hex) => u32::from_str_radix(hex, 16).ok(),
-        None => u32::from_str_radix(part, if part.starts_with('0') { 8 } else { 10 }).ok(),
-    };
-    let numbers = host.split('.').map(number).collect::<Option<Vec<_>>>()?;
-    let (last, leading) = numbers.split_last().filter(|_| numbers.len() <= 4)?;
-    let mut bytes = last.to_be_bytes();
-    for (byte, number) in bytes.iter_mut().zip(leading) {
-        *byte = u8::try_from(*number).ok().filter(|_| *byte == 0)?;
-    }
-    Some(bytes.into())
+    host.trim_matches(['[', ']']).parse().ok()
 }
 
 #[cfg(test)]
@@ -180,16 +164,16 @@ mod tests {
         for host in hosts.split_whitespace() {
             assert_eq!(is_public(host), Some(true), "{host}");
         }
-        for host in [
-            "fm.example",
-            "localhost.example",
-            "10.0.0.1.example",
-            "1.2.3.4.5",
-            "256.1",
-            "1.2.3.256",
-            "08",
-        ] {
+        for host in ["fm.example", "localhost.example", "10.0.0.1.example"] {
             assert_eq!(is_public(host), None, "{host}");
+        }
+    }
+
+    #[test]
+    fn numeric_host_that_is_no_ip_address_is_refused() {
+        for host in ["1.2.3.4.5", "256.1", "1.2.3.256", "08"] {
+            let checked = Reach::default().check(&format!("http://{host}/"));
+            assert!(matches!(checked, Err(RadioError::BadAddress)), "{host}");
         }
     }
 

@@ -102,7 +102,7 @@ fn proxy_is_given_the_checked_address_and_never_a_local_one() {
     for (address, start) in [
         (
             "http://0xb000001/a",
-            "GET http://11.0.0.1:80/a HTTP/1.1\nHost: 0xb000001\n",
+            "GET http://11.0.0.1:80/a HTTP/1.1\nHost: 11.0.0.1\n",
         ),
         ("https://0xb000001/a", "CONNECT 11.0.0.1:443 "),
     ] {
