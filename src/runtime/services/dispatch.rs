@@ -1,17 +1,17 @@
 //! Dispatch: each request is authorised once, and then passed to the service that lists it.
 
 use super::{Output, Services};
-use crate::api::access::{Caller, ClientNetwork, Role, Scope};
+use crate::api::access::{Caller, Role};
 use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
-use crate::api::role::Me;
 use crate::features::announce::request::ClipCall;
 use crate::features::library::request::{PickCall, When, WithdrawalCall};
 use crate::features::site::request::{ForwardCall, SiteCall};
-use crate::features::site::{access, sleep};
+use crate::features::site::sleep;
 use crate::features::station::music_source::wishes;
 use crate::features::station::request::StationCall;
+use crate::features::station::rights::Rights;
 use crate::features::timetable::request::TimetableCall;
 use crate::network::transport::Platform;
 use lanradio_wire::command::Change;
@@ -65,7 +65,8 @@ impl<P: Platform> Services<P> {
             mut call,
         }: Envelope,
     ) {
-        if let Err(error) = self.authorise(&mut caller, &mut call) {
+        self.apply_control();
+        if let Err(error) = self.rights().authorise(&mut caller, &mut call) {
             return call.refuse(error);
         }
         let unhandled = Some(call)
@@ -91,72 +92,13 @@ impl<P: Platform> Services<P> {
         call.into_of().map(|call| handle(self, call)).err()
     }
 
-    /// Checks that the client may make this request, and turns a guest's choice into a wish.
-    fn authorise(&mut self, caller: &mut Caller, call: &mut AnyCall) -> Result<(), RequestError> {
-        let has_passphrase = self.transport.has_passphrase();
-        caller.has_key |= !has_passphrase
-            && call.scope() == Scope::Site
-            && access::runs_node(*caller, &self.site);
-        self.apply_control();
-        let network = || self.network_of(*caller);
-        let member = &self.participant.member;
-        member.authorise(*caller, call.permission(), network, self.now())?;
-        if has_passphrase && !caller.has_key {
-            access::refuse_addresses(call)?;
-        }
-        if !has_passphrase {
-            let own = self.transport.system.local_addr().ip();
-            access::refuse_lockout(call, [own, caller.device()])?;
-        }
-        access::restrict_guest(
-            call,
-            caller.device(),
-            || self.role(*caller),
-            self.library.handle(),
-            &self.site,
-        )
-    }
-
-    /// The role of an authorised request's client.
-    fn role(&self, caller: Caller) -> Role {
-        let network = || self.network_of(caller);
-        self.participant.member.role(caller, network, self.now())
-    }
-
-    /// What the client may do, and where it is.
-    pub(super) fn rights(&self, caller: Caller) -> Me {
-        let (role, network) = (self.role(caller), self.network_of(caller));
-        let guests = self.site.guests();
-        Me {
-            role,
-            may_read: role != Role::Viewer
-                || network != ClientNetwork::Other
-                || access::runs_node(caller, &self.site),
-            may_upload: role == Role::Staff || role == Role::Guest && guests.may_upload,
-            wish_limit: guests.wish_limit,
-            wish_tag: (role == Role::Guest)
-                .then(|| format!("{:08x}", access::tag_of(caller.device()))),
-            address: caller.addr.ip(),
-            network,
-        }
-    }
-
-    /// The network from which a request came. That of a forwarded request is the proxy's, unless its client's has fewer rights.
-    fn network_of(&self, caller: Caller) -> ClientNetwork {
-        let from = caller.addr.ip();
-        let guest_networks = self.site.guest_networks();
-        let is_listed = |address| {
-            guest_networks
-                .iter()
-                .any(|network| network.contains(address))
-        };
-        let is_local = self.transport.system.local_networks().contains(caller.addr);
-        if is_listed(from) || is_local && is_listed(caller.device()) {
-            ClientNetwork::Guest
-        } else if is_local {
-            ClientNetwork::Local
-        } else {
-            ClientNetwork::Other
+    /// What clients may do at this moment.
+    pub(super) fn rights(&self) -> Rights<'_, P> {
+        Rights {
+            transport: &self.transport,
+            member: &self.participant.member,
+            site: &self.site,
+            library: self.library.handle(),
         }
     }
 
@@ -180,7 +122,7 @@ impl<P: Platform> Services<P> {
     /// An upload is checked before and after its file arrives, because staff may stop the music or turn guests off meanwhile.
     fn handle_upload_call(&mut self, call: StationCall, caller: Caller) {
         let now = self.now();
-        match self.role(caller) {
+        match self.rights().role(caller) {
             _ if self.tuner.is_off() => call.refuse(RequestError::RoomIsOff),
             Role::Staff => self.participant.member.handle_request(call, now),
             Role::Guest if self.site.guests().may_upload => {

@@ -9,7 +9,6 @@ use crate::features::problems::Inputs;
 use crate::features::site::problems::overruled_edit;
 use crate::features::station::room;
 use crate::network::transport::Platform;
-use crate::output::amplifier::Amplifier;
 use lanradio_core::site::Symptom;
 use lanradio_wire::site::Cause;
 
@@ -35,7 +34,7 @@ impl<P: Platform> Services<P> {
                 .map(|name| Symptom::about(Cause::FolderHangs, name)),
         );
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
-        symptoms.extend(self.amplifier.as_ref().and_then(Amplifier::symptom));
+        symptoms.extend(self.loudspeaker.symptom());
         symptoms.extend(overruled_edit(&self.site));
         symptoms.extend(self.site_service.keeper.symptom(now));
         symptoms.extend(self.transport.other_protocols.symptoms());

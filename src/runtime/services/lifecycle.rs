@@ -14,15 +14,14 @@ use crate::features::site::forwarder::Forwarder;
 use crate::features::site::keeping::Keeper;
 use crate::features::site::service::SiteService;
 use crate::features::site::unused_stations::UnusedStations;
+use crate::features::station::loudspeaker::Loudspeaker;
 use crate::features::station::member::{Member, MemberConfig};
 use crate::features::station::participant::{Participant, Role, Sources};
 use crate::features::station::picks::Picks;
-use crate::features::station::room::RoomSettings;
 use crate::features::station::tuner::Tuner;
 use crate::features::timetable::service::{self as timetable, TimetableService};
 use crate::network::transport::{Platform, Transport};
 use crate::output::amplifier::Amplifier;
-use crate::reporting::notice::Notice;
 use crate::runtime::config::NodeConfig;
 use crate::server::discovery::advertiser::Advertiser;
 use crate::sources::radio::Reach;
@@ -112,10 +111,6 @@ impl<P: Platform> Services<P> {
             ),
             resident: ResidentService::start(storage, options.disk_cache_bytes)?,
             problems: ProblemService::default(),
-            room: RoomSettings::default(),
-            sleep_timer: Default::default(),
-            fades: Default::default(),
-            fades_due_at: None,
             tuner: Tuner::new(transport.target.station.clone()),
             picks: Picks::new(options.has_library(), reach),
             advertiser: Advertiser::default(),
@@ -128,12 +123,13 @@ impl<P: Platform> Services<P> {
                 now,
             ),
             library: parts.library,
-            speaker: parts.speaker,
-            amplifier: amplifier.map(|config| Amplifier::new(config, now)),
+            loudspeaker: Loudspeaker::new(
+                parts.speaker,
+                amplifier.map(|config| Amplifier::new(config, now)),
+            ),
             storage: parts.storage,
             servers: parts.servers,
             needs_turn: false,
-            device_news: None,
             send_failed_at: None,
             outputs: VecDeque::new(),
             transport,
@@ -165,7 +161,8 @@ impl<P: Platform> Services<P> {
     /// If the system has no random numbers.
     pub(crate) fn complete_move(&mut self, is_stopping: bool) -> Result<(), AppError> {
         let due = self.tuner.poll_move(self.participant.is_done(), self.now());
-        let is_ending = || is_stopping || self.is_output_closed() || self.participant.has_failed();
+        let is_ending =
+            || is_stopping || self.loudspeaker.is_closed() || self.participant.has_failed();
         let Some(station) = due.filter(|_| !is_ending()) else {
             return Ok(());
         };
@@ -187,11 +184,11 @@ impl<P: Platform> Services<P> {
             .engine
             .inherit_stops(&mut self.participant.member.engine);
         self.participant.restart(member, self.now());
-        if let Some(speaker) = &mut self.speaker {
+        if let Some(speaker) = self.loudspeaker.speaker() {
             speaker.restart()?;
         }
         self.refresh();
-        if let Some(settings) = self.room.current().cloned() {
+        if let Some(settings) = self.loudspeaker.settings().cloned() {
             self.apply_settings(settings);
         }
         self.update_activity();
@@ -223,19 +220,9 @@ impl<P: Platform> Services<P> {
     /// # Errors
     /// If a recording is incomplete.
     pub(crate) fn close_speaker(&mut self) -> Result<(), AppError> {
-        let finished = self.speaker.take().map(|speaker| speaker.finish());
-        let (has_failed, warning) = finished.unwrap_or_default();
-        if let Some(text) = warning {
-            self.report(Notice::Warning(text));
-        }
-        self.close_amplifier();
-        if has_failed {
-            Err(AppError::Files(
-                "the recording is incomplete, see above".into(),
-            ))
-        } else {
-            Ok(())
-        }
+        let closed = self.loudspeaker.close();
+        self.flush_loudspeaker();
+        closed
     }
 
     fn record_departure(&mut self) {
@@ -246,7 +233,7 @@ impl<P: Platform> Services<P> {
 
     fn say_goodbye(&mut self) {
         self.participant.handle_exit(self.now());
-        if let Some(speaker) = &mut self.speaker {
+        if let Some(speaker) = self.loudspeaker.speaker() {
             speaker.leave();
         }
         self.flush_station();

@@ -10,15 +10,14 @@
 //! 4. [`Services::handle_timeout`];
 //! 5. [`Services::poll_output`] until it returns `None`.
 
-mod amplifier;
 mod awake;
 mod dispatch;
-mod fades;
 mod health;
 mod interface;
 mod lifecycle;
 mod rooms;
 mod routing;
+mod sound;
 
 use std::collections::VecDeque;
 
@@ -34,21 +33,18 @@ use crate::features::site::ended_stations::EndedStations;
 use crate::features::site::forwarder::Forwarder;
 use crate::features::site::report::{self, Report};
 use crate::features::site::service::SiteService;
-use crate::features::site::sleep::SleepTimer;
 use crate::features::site::unused_stations::UnusedStations;
+use crate::features::station::loudspeaker::Loudspeaker;
 use crate::features::station::member::Network;
 use crate::features::station::participant::Participant;
 use crate::features::station::picks::Picks;
-use crate::features::station::room::{self, RoomSettings};
+use crate::features::station::room;
 use crate::features::station::tuner::Tuner;
 use crate::features::timetable::service::TimetableService;
 use crate::network::http_client::Fetched;
 use crate::network::target::Station;
 use crate::network::transport::{Moved, Platform, Transport};
-use crate::output::amplifier::Amplifier;
-use crate::output::fades::Fades;
-use crate::output::speaker::Speaker;
-use crate::reporting::notice::{DeviceNews, Notice};
+use crate::reporting::notice::Notice;
 use crate::server::discovery::advertiser::{self, Advertiser};
 use crate::server::discovery::site_id::{Membership, PublicId};
 use crate::sources::encoder::Encoding;
@@ -63,8 +59,7 @@ pub(crate) use lifecycle::label;
 pub(crate) struct Services<P> {
     pub(crate) transport: Transport<P>,
     pub(crate) participant: Participant,
-    /// `None` without `--amplifier`.
-    pub(crate) amplifier: Option<Amplifier>,
+    pub(crate) loudspeaker: Loudspeaker,
     /// The replicated document, and who is running. All services share it.
     site: Site,
     site_service: SiteService,
@@ -76,22 +71,14 @@ pub(crate) struct Services<P> {
     resident: ResidentService,
     library: LibraryLink,
     problems: ProblemService,
-    room: RoomSettings,
-    sleep_timer: SleepTimer,
-    fades: Fades,
-    /// When the speaker next needs new levels.
-    fades_due_at: Option<Instant>,
     tuner: Tuner,
     picks: Picks,
     advertiser: Advertiser,
-    speaker: Option<Box<dyn Speaker>>,
     storage: Option<Storage>,
     config: NodeConfig,
     servers: ServerState,
     /// The participant has missed its turn or was given work after it, so the next turn is due at once.
     needs_turn: bool,
-    /// The latest change of the speaker's sound device.
-    device_news: Option<DeviceNews>,
     send_failed_at: Option<Instant>,
     outputs: VecDeque<Output>,
 }
@@ -129,7 +116,7 @@ impl<P: Platform> Services<P> {
         advertiser::pass_contacts(&mut self.transport, &mut self.participant.member.engine);
         self.refresh();
         // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
-        if is_stopping || self.is_output_closed() || self.unused_stations.has_host_ended() {
+        if is_stopping || self.loudspeaker.is_closed() || self.unused_stations.has_host_ended() {
             self.participant.handle_stop(self.now());
         }
         self.run_resumer();
@@ -211,12 +198,11 @@ impl<P: Platform> Services<P> {
         }
         self.participant.give_hints(&self.site);
         if let Some(failure) = self
-            .speaker
-            .as_mut()
-            .and_then(|speaker| speaker.poll_failure())
+            .loudspeaker
+            .speaker()
+            .and_then(|one| one.poll_failure())
         {
-            self.outputs
-                .push_back(Output::Notice(Notice::Warning(failure)));
+            self.report(Notice::Warning(failure));
         }
         self.with_tuner(|tuner, cx| {
             tuner.handle_listings(cx);
@@ -330,15 +316,12 @@ impl<P: Platform> Services<P> {
         let deadlines = [
             self.needs_turn.then(Instant::default),
             self.tuner.poll_timeout(),
-            self.fades_due_at,
             self.resident
                 .poll_timeout()
                 .filter(|_| !self.tuner.is_moving()),
             self.announce.poll_timeout(),
             self.timetable.poll_timeout(),
-            self.speaker
-                .as_ref()
-                .and_then(|speaker| speaker.poll_timeout()),
+            self.loudspeaker.poll_timeout(),
         ];
         deadlines
             .into_iter()
@@ -346,18 +329,11 @@ impl<P: Platform> Services<P> {
             .fold(self.site.poll_timeout(), Instant::min)
     }
 
-    /// Whether the pipe for the audio was closed, which stops the command as Ctrl-C does.
-    fn is_output_closed(&self) -> bool {
-        self.speaker
-            .as_ref()
-            .is_some_and(|speaker| speaker.is_closed())
-    }
-
     /// Updates the participant's view of the network and the loudspeaker.
     fn refresh(&mut self) {
         self.participant.member.network = network(&self.transport, &self.servers);
         self.participant.has_site_peers = self.site.neighbours().next().is_some();
-        self.participant.speaker = self.speaker.as_ref().map(|speaker| speaker.state());
+        self.participant.speaker = self.loudspeaker.state();
     }
 
     /// Tells the site what this node's services are doing.
@@ -423,7 +399,7 @@ impl<P: Platform> Services<P> {
     fn run_clips(&mut self) {
         let now = self.now();
         let member = &mut self.participant.member;
-        if let Some(speaker) = &mut self.speaker {
+        if let Some(speaker) = self.loudspeaker.speaker() {
             speaker.fill(now);
             member.bells = Some(self.timetable.bell_counts());
         }

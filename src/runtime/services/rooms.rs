@@ -1,14 +1,11 @@
 //! The wiring for the requests about one room, and for the end of temporary stations. Each of them needs several services.
 
 use super::Services;
-use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::features::site::ended_stations::MainStation;
-use crate::features::site::request::{ChangeVolume, Devices, EditSite, MoveTemporarily, RoomCall};
+use crate::features::site::request::{ChangeVolume, EditSite, MoveTemporarily, RoomCall};
 use crate::features::station::room;
 use crate::network::transport::Platform;
-use crate::reporting::notice::DeviceNews;
-use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{Edit, Move};
 
 impl<P: Platform> Services<P> {
@@ -36,26 +33,6 @@ impl<P: Platform> Services<P> {
                 self.with_timetable(|timetable, cx| timetable.handle_test_sound(call, cx))
             }
         }
-    }
-
-    /// Responds with the sound devices of this node's speaker.
-    pub(super) fn list_devices(&mut self, reply: Reply<Devices>) {
-        let Some((speaker, settings)) = self.speaker.as_mut().zip(self.room.current()) else {
-            return reply.refuse(RequestError::Internal("this computer has no speaker"));
-        };
-        let chosen = settings.room.device().map(Into::into);
-        let fixed = self.config.site.room.get(&DEVICE).is_some();
-        let is_current = |news: &&DeviceNews| {
-            speaker.state().is_silent && settings.room.device().is_none_or(|id| id == news.name)
-        };
-        let news = self.device_news.as_ref().filter(is_current);
-        let failure = news.and_then(|news| news.reason.clone());
-        speaker.list_devices(reply.map(move |devices| Devices {
-            devices,
-            chosen,
-            fixed,
-            failure,
-        }));
     }
 
     pub(super) fn end_unused_stations(&mut self) {

@@ -13,9 +13,9 @@ use crate::features::station::member::MemberOutput;
 use crate::features::station::tuner::{self, Tuner};
 use crate::features::timetable::service::{self as timetable, TimetableService};
 use crate::network::transport::Platform;
-use crate::output::speaker::ClipPlayer;
 use crate::reporting::notice::Notice;
 use lanradio_core::clips::Peer;
+use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{self, Settings};
 use lanradio_sys::sockets::describe_send_error;
 use lanradio_wire::site::{Body, resume};
@@ -112,15 +112,8 @@ impl<P: Platform> Services<P> {
             &member.artwork,
             self.tuner.is_off(),
         );
-        if let Some(speaker) = &mut self.speaker {
-            while let Some(notice) = speaker.poll_notice() {
-                if let Notice::Device { news, .. } = &notice {
-                    self.device_news = Some(news.clone());
-                }
-                self.outputs.push_back(Output::Notice(notice));
-            }
-            speaker.follow(engine.selector_mut());
-        }
+        self.loudspeaker.follow(engine.selector_mut());
+        self.flush_loudspeaker();
     }
 
     pub(super) fn flush_participant(&mut self) {
@@ -133,10 +126,9 @@ impl<P: Platform> Services<P> {
 
     /// Gives the node, the speaker and the tuner their settings.
     pub(super) fn apply_settings(&mut self, settings: Settings) {
-        self.fades.handle_volume(settings.speaker.volume.percent);
-        self.apply_levels();
+        let now = self.now();
         let member = &mut self.participant.member;
-        self.room.apply(&settings, member, &mut self.speaker);
+        self.loudspeaker.handle_settings(&settings, member, now);
         self.transport
             .name
             .clone_from(&member.engine.node().config().name);
@@ -151,10 +143,7 @@ impl<P: Platform> Services<P> {
         let mut cx = timetable::Context {
             site: &mut self.site,
             node: self.participant.member.engine.node(),
-            speaker: self
-                .speaker
-                .as_deref_mut()
-                .map(|speaker| speaker as &mut dyn ClipPlayer),
+            speaker: self.loudspeaker.clip_player(),
             clocks: &mut self.transport.system,
             is_moving: self.tuner.is_moving(),
             is_resuming: self.resident.is_resuming(),
@@ -168,12 +157,9 @@ impl<P: Platform> Services<P> {
     ) -> T {
         let mut cx = announce::Context {
             now: self.now(),
-            is_amplifier_off: self.amplifier.as_ref().is_some_and(|one| !one.is_on()),
+            is_amplifier_off: self.loudspeaker.is_amplifier_off(),
             site: &self.site,
-            speaker: self
-                .speaker
-                .as_deref_mut()
-                .map(|speaker| speaker as &mut dyn ClipPlayer),
+            speaker: self.loudspeaker.clip_player(),
         };
         run(&mut self.announce, &mut cx)
     }
@@ -246,11 +232,14 @@ impl<P: Platform> Services<P> {
                 self.review_problems();
                 reply.send(Ok(self.site_report().at(self.now())));
             }
-            site_service::Output::Role(caller, reply) => reply.send(Ok(self.rights(caller))),
+            site_service::Output::Role(caller, reply) => {
+                reply.send(Ok(self.rights().describe(caller)))
+            }
         }
     }
 
     fn route_timetable(&mut self, output: timetable::Output) {
+        let now = self.now();
         match output {
             timetable::Output::Notice(notice) => self.report(notice),
             timetable::Output::Respond(response) => {
@@ -269,11 +258,12 @@ impl<P: Platform> Services<P> {
                     announce.handle_test_sound(audience, packets, reply, cx)
                 })
             }
-            timetable::Output::Volume(percent, ramp) => self.apply_volume_rule(percent, ramp),
-            timetable::Output::FadeOut => self.fades.fade_out(self.now()),
-            timetable::Output::FadeIn(ramp) => {
-                self.fades.fade_in(ramp, self.is_audible(), self.now())
+            timetable::Output::Volume(percent, ramp) => {
+                self.loudspeaker
+                    .handle_volume_rule(percent, ramp, &mut self.site, now)
             }
+            timetable::Output::FadeOut => self.loudspeaker.fade_out(now),
+            timetable::Output::FadeIn(ramp) => self.loudspeaker.fade_in(ramp, &self.site, now),
             timetable::Output::Requests(requests) => self
                 .participant
                 .member
@@ -301,7 +291,10 @@ impl<P: Platform> Services<P> {
                 self.outputs.push_back(Output::Fetch(Purpose::Artwork, job))
             }
             forwarder::Output::Enqueue(call) => self.handle_pick_call(call.into()),
-            forwarder::Output::Devices(reply) => self.list_devices(reply),
+            forwarder::Output::Devices(reply) => {
+                let is_fixed = self.config.site.room.get(&DEVICE).is_some();
+                self.loudspeaker.list_devices(is_fixed, reply)
+            }
             forwarder::Output::Host(station, call) => {
                 self.outputs.push_back(Output::Host(station, call))
             }
@@ -333,7 +326,7 @@ impl<P: Platform> Services<P> {
         let engine = &mut self.participant.member.engine;
         let outputs = &mut self.outputs;
         let now = transport.now();
-        match (output, &mut self.speaker) {
+        match (output, self.loudspeaker.speaker()) {
             (MemberOutput::Media(packet), _) => transport.send_media(packet)?,
             (MemberOutput::Rtcp(packet), _) => transport.send_rtcp(packet)?,
             (MemberOutput::Control { to, mut message }, _) => {

@@ -73,7 +73,7 @@ fn hall_with(flags: &Flags) -> (World, Id, Relay) {
     let relay = Relay::default();
     let idle = Duration::from_secs_f64(IDLE_S);
     let amplifier = Amplifier::with_switch(Box::new(relay.clone()), idle, world.now);
-    world[hall].services().amplifier = Some(amplifier);
+    world[hall].services().loudspeaker.amplifier = Some(amplifier);
     relay.wait(&mut world, Off);
     (world, hall, relay)
 }

@@ -17,6 +17,7 @@ mod idle_pause;
 mod interruptions;
 mod keys;
 mod leaving;
+mod music;
 mod picks;
 mod quorum;
 mod reporter;
