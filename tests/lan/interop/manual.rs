@@ -7,7 +7,6 @@ use super::tools;
 use crate::network::common::BUFFER;
 
 const OTHER_PROGRAMS: &str = include_str!("../../../docs/use/other-programs.md");
-const RTP: &str = include_str!("../../../docs/reference/rtp.md");
 /// The seconds that are recorded after the takeover.
 const SECONDS: u64 = 6;
 
@@ -37,7 +36,7 @@ fn recipes_for_vlc_and_gstreamer_play_the_music_after_a_takeover() {
         "setpriv --reuid=65534 --regid=65534 --clear-groups {vlc} --ignore-config --intf dummy --no-dbus --no-metadata-network-access \
          --aout afile --audiofile-format s16 --audiofile-channels 2 --no-audiofile-wav --audiofile-file -"
     );
-    let gstreamer = recipe(RTP, "gst-launch-1.0")
+    let gstreamer = recipe(OTHER_PROGRAMS, "gst-launch-1.0")
         .replace("gst-launch-1.0", "gst-launch-1.0 -q")
         .replace(
             "autoaudiosink",
