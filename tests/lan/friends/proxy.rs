@@ -12,7 +12,7 @@ use testkit::{Host, Lan, Process, TIMEOUT, binary, wait_until};
 use super::{listener, text};
 use crate::page::browser::Browser;
 
-const MANUAL: &str = include_str!("../../../docs/operate/proxy.md");
+const MANUAL: &str = include_str!("../../../docs/operate/security.md");
 /// The host name in the manual.
 const NAME: &str = "music.example.org";
 

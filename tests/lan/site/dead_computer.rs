@@ -1,4 +1,4 @@
-//! Tests that run the commands of `docs/operate/dead-computer.md` in a café with a counter and a terrace.
+//! Tests that run the commands of `docs/operate/recovery.md` in a café with a counter and a terrace.
 //!
 //! `setup` cannot run here, so the computers start as it would leave them.
 
@@ -177,9 +177,9 @@ impl Cafe {
 }
 
 fn section(heading: &str) -> String {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/dead-computer.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/recovery.md");
     let page = fs::read_to_string(page).unwrap();
-    let mut sections = page.split("\n## ");
+    let mut sections = page.split("\n### ");
     sections
         .find_map(|text| text.strip_prefix(heading))
         .expect(heading)

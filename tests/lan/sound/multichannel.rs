@@ -7,7 +7,7 @@ use testkit::{Process, Studio, wait_until};
 
 use crate::sound::{command, start};
 
-const MANUAL: &str = include_str!("../../../docs/operate/multichannel.md");
+const MANUAL: &str = include_str!("../../../docs/operate/sound.md");
 /// The manual's placeholder for the card's sink.
 const CARD: &str = "SINK";
 /// The manual gives the first pair to the kitchen and the second to the bar. The third is unused.
