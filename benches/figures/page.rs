@@ -37,7 +37,7 @@ const CONDITIONS: &str = "\
   PulseAudio null sinks. Real Wi-Fi, sound cards and small boards are not measured here.
 - A value is a median. The brackets give the range and the number of measurements.
 - CPU is in per cent of one core, and memory is the peak resident size unless stated. Wake-ups are the voluntary context switches of all
-  threads. These depend on the machine, so compare only figures from the same run. [Performance](performance.md) explains them.
+  threads. These depend on the machine, so compare only figures from the same run. [Performance](how-it-works.md#performance) explains them.
 - `make figures` fails if a median misses its bound. A figure without a bound is for information.
 ";
 

@@ -26,7 +26,7 @@ const MAX_ANONYMOUS_MIB: f64 = 4.6;
 const METHOD: &str = "Each program sends 40 s of 48 kHz audio as Opus at 128 kbit/s to two listeners, all at the same time. Snapcast is set \
     to lanradio's encoder complexity; its own default of 10 costs more. Senders are measured over the whole song, and listeners over 25 s \
     from 10 s into it. lanradio's listeners are standbys with a copy of the song. One plays on PulseAudio, and the other \
-    has `--output null`. [The floor](performance.md#the-floor) only encodes, sends and decodes.";
+    has `--output null`. [The floor](how-it-works.md#the-floor) only encodes, sends and decodes.";
 
 /// A process's resource usage over an interval.
 #[derive(Clone, Copy)]

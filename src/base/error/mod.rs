@@ -109,7 +109,7 @@ pub enum AppError {
 }
 
 impl AppError {
-    /// The exit code (`docs/reference/exit-codes.md`).
+    /// The exit code (`docs/reference/events.md#exit-codes`).
     pub fn exit_code(&self) -> u8 {
         match self {
             AppError::NoStation { .. } => 3,

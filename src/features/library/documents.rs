@@ -1,4 +1,4 @@
-//! The documents of the library's API, which the routes and the commands share. `docs/reference/http-api.md` lists their fields.
+//! The documents of the library's API, which the routes and the commands share. `docs/openapi.json` lists their fields.
 //!
 //! Every field has a default, because another release may send fewer.
 

@@ -1,4 +1,4 @@
-//! The queries and the responses of the imports of spreadsheets and calendars. `docs/reference/http-api.md` lists their fields.
+//! The queries and the responses of the imports of spreadsheets and calendars. `docs/openapi.json` lists their fields.
 
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! The documents of the timetable's API. `docs/reference/http-api.md` lists their fields.
+//! The documents of the timetable's API. `docs/openapi.json` lists their fields.
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;

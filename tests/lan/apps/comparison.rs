@@ -117,7 +117,7 @@ clear;add /;playlist
 play 2;currentsong;addid top.flac +0;add abba +1;playlistinfo 2:6
 "#;
 
-/// The keys whose values cannot agree, and those that lanradio leaves out. `docs/reference/mpd-differences.md` lists them.
+/// The keys whose values cannot agree, and those that lanradio leaves out.
 const VARYING: [&str; 5] = ["Id", "Last-Modified", "uptime", "db_update", "playtime"];
 const MISSING: [&str; 2] = ["Format", "size"];
 

@@ -27,7 +27,7 @@ pub const BITRATE_KBPS: std::ops::RangeInclusive<u32> = 6..=510;
 /// The largest `EncoderConfig::complexity` (libopus's own).
 pub const MAX_COMPLEXITY: u8 = 10;
 
-/// Higher values add a tonality analysis and a second stereo search, which cost much and gain nothing audible (`docs/design/performance.md`).
+/// Higher values add a tonality analysis and a second stereo search, which cost much and gain nothing audible (`docs/design/how-it-works.md#encoder-complexity`).
 const DEFAULT_COMPLEXITY: u8 = 6;
 
 /// An error from libopus, or an argument that was rejected before reaching it.

@@ -1,6 +1,6 @@
 //! The plan for importing a calendar: what becomes of each title, and which days change.
 //!
-//! A preview and the import itself use the same plan, so they cannot disagree. `docs/reference/timetable-files.md` describes the rules.
+//! A preview and the import itself use the same plan, so they cannot disagree. `docs/timetable/imports.md` describes the rules.
 
 mod recognition;
 mod school_days;

@@ -1,7 +1,7 @@
 //! Rules as a CSV file or an Excel workbook, in the forms in which schools keep their bell times.
 //!
 //! A bell at the wrong time is worse than a refused file. The reader is therefore lenient about form (separators, encodings, titles,
-//! headings, spellings of times), but refuses anything ambiguous, and reports whatever it assumes or leaves out. `docs/reference/timetable-files.md`
+//! headings, spellings of times), but refuses anything ambiguous, and reports whatever it assumes or leaves out. `docs/timetable/imports.md`
 //! describes the format.
 
 mod afternoon;

@@ -1,7 +1,7 @@
 //! Scheduled music and volume, as states that hold from one boundary to the next.
 //!
 //! A node applies the state that holds now, however long ago its boundary was. It applies each state only once, so a manual change lasts
-//! until the next boundary. `docs/reference/timetable-details.md` has the rules.
+//! until the next boundary. `docs/spec/timetable-protocol.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`, `source`: what the document remembers
 //! * `volume`, `room_music`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily

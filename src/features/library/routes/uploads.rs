@@ -1,4 +1,4 @@
-//! The routes with which staff manage the uploads that last. `docs/reference/library-api.md` describes them.
+//! The routes with which staff manage the uploads that last.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/reference/http-api.md` lists its fields.
+//! The document of `GET /api/v1/site` and `lanradio rooms --json`. `docs/openapi.json` lists its fields.
 
 pub mod now_playing;
 pub mod timetable;
