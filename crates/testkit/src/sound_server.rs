@@ -84,7 +84,7 @@ impl Server {
         server
     }
 
-    /// Like `start_with`, but clients pass their samples through shared memory, as on a desktop. Use it to measure CPU time and memory.
+    /// Like `start_with`, but clients may pass their samples through shared memory, as on a desktop. Use it to measure CPU time and memory.
     pub fn start_with_shared_memory(sinks: &[&str]) -> Server {
         let mut server = Server::prepare_with(sinks);
         server.shares_memory = true;
