@@ -65,8 +65,7 @@ pub enum Command {
     Add(AddArgs),
     /// Make this computer a room, which plays in sync with the others.
     ///
-    /// Waits for music and plays it until you press Ctrl-C. If the sending computer drops out, this one can take over. Also plays Opus over
-    /// RTP from ffmpeg or GStreamer.
+    /// It plays until Ctrl-C, and can take over if the sending computer drops out.
     #[command(before_help = examples::LISTEN_EXAMPLES)]
     Listen(ListenArgs),
     /// Play an announcement over the music, in every room.

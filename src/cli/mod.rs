@@ -274,7 +274,7 @@ fn print_with_hints(mut error: Error, path: &[&clap::Command]) -> ExitCode {
                 .and_then(|word| word.split('=').next())
                 == Some(flag)
         });
-        let variable = format!("LANRADIO_{}", flag.to_uppercase().replace('-', "_"));
+        let variable = tree::variable_of(flag);
         if !typed && std::env::var_os(&variable).is_some() {
             let _ = writeln!(
                 std::io::stderr(),

@@ -4,6 +4,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches, Subcommand};
 
 use super::examples::examples;
+use super::tree::variable_of;
 use super::values;
 use lanradio_core::site::room_settings::{ROOM_SETTINGS, RoomSetting, RoomValues, SettingKind};
 use lanradio_wire::site::Value;
@@ -41,22 +42,16 @@ fn decibels(text: &str) -> Option<i64> {
 /// The flag that fixes a setting; `None` if `listen` declares it itself.
 fn flag(setting: &'static RoomSetting) -> Option<Arg> {
     let name = setting.name();
-    let help = setting.flag_help;
-    let summary = help.split_once("\n\n").map(|(summary, _)| summary);
     let flag = Arg::new(name.replace('-', "_"))
         .long(name)
-        .env(format!(
-            "LANRADIO_{}",
-            name.to_uppercase().replace('-', "_")
-        ))
+        .env(variable_of(name))
         .value_parser(move |text: &str| parse(setting, text))
-        .help(summary.unwrap_or(help).trim_end_matches('.'))
-        .long_help(summary.map(|_| help))
+        .help(setting.flag_help)
         .hide_short_help(!setting.is_in_short_help);
     match setting.kind {
         SettingKind::Offset { .. } => Some(flag.value_name("DURATION").allow_hyphen_values(true)),
         SettingKind::Decibels { .. } => Some(flag.value_name("DB").allow_hyphen_values(true)),
-        SettingKind::Choice { words, .. } => Some(flag.value_name(words.join("|"))),
+        SettingKind::Choice { .. } => Some(flag.value_name("WHICH")),
         SettingKind::Device => None,
     }
 }

@@ -19,7 +19,7 @@ pub struct SleepArgs {
     /// How long the room plays on, such as 30m or 1h30m; off cancels the timer and wakes the room.
     #[arg(value_name = "TIME|off", value_parser = after)]
     pub after: String,
-    /// The room. Without it, a timer is for the only room, and off is for all rooms.
+    /// The room (default: the only room, or all rooms for off).
     #[arg(id = PLAYBACK_ROOM, long = "room", value_name = "NAME")]
     pub room: Option<String>,
     /// What all commands share.

@@ -41,6 +41,11 @@ pub(super) fn inherit(command: Command, is_shown: fn(&Arg) -> bool) -> Command {
     })
 }
 
+/// The variable that follows from a flag's long name. A few flags have a longer one.
+pub fn variable_of(long: &str) -> String {
+    format!("LANRADIO_{}", long.to_uppercase().replace('-', "_"))
+}
+
 /// The flags of a command and of all commands below it.
 pub(super) fn flags(command: &Command) -> Vec<&Arg> {
     let own = command.get_arguments().filter(|arg| !arg.is_positional());

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use clap::Command;
 use lanradio::cli::help;
 
+use crate::commands::help_pages;
 use crate::pages;
 
 /// The examples also show flags of other programs, so only lines and table cells that mention lanradio are checked.
@@ -13,7 +14,7 @@ fn flags_that_the_manual_names_exist() {
     let mut known = flags_of(&help::reference());
     known.extend(["--help".into(), "--version".into()]);
     let mut unknown = BTreeSet::new();
-    for (page, text) in pages() {
+    for (page, text) in pages().into_iter().chain(help_pages()) {
         for line in text.lines() {
             let commands = line.split('|').filter(|part| part.contains("lanradio "));
             for word in commands.flat_map(str::split_whitespace) {

@@ -4,28 +4,28 @@ use std::{env, fs};
 
 use lanradio::cli::help;
 
-use crate::{commands, http_api, root};
+use crate::{commands, root, routes, settings};
 
 /// If this variable is set, the tests rewrite the committed pages.
 const REWRITE: &str = "LANRADIO_REWRITE";
 
 #[test]
 fn commands_page_is_current() {
-    let page = commands::commands_page(help::reference());
+    let page = commands::page();
     assert_current("docs/reference/commands.md", &page);
 }
 
 #[test]
 fn settings_page_is_current() {
-    let page = commands::settings_page(&help::reference());
+    let page = settings::page(&help::reference());
     assert_current("docs/reference/settings.md", &page);
 }
 
 #[test]
-fn http_api_page_is_current() {
+fn routes_page_is_current() {
     let text = fs::read_to_string(root().join("docs/openapi.json")).unwrap();
-    let page = http_api::page(&serde_json::from_str(&text).unwrap());
-    assert_current("docs/reference/http-api.md", &page);
+    let page = routes::page(&serde_json::from_str(&text).unwrap());
+    assert_current("docs/reference/routes.md", &page);
 }
 
 #[track_caller]

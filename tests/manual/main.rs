@@ -7,9 +7,10 @@ mod constants;
 mod events;
 mod flags;
 mod generated;
-mod http_api;
 mod links;
 mod markdown;
+mod routes;
+mod settings;
 mod shells;
 
 use std::fs;

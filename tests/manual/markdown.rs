@@ -17,45 +17,6 @@ impl Page {
         self.0.push(block.into());
     }
 
-    /// Adds paragraphs of plain text. One that has line breaks was laid out by its author, and stays as it is.
-    pub(crate) fn text(&mut self, text: &str) {
-        for paragraph in text.split("\n\n").filter(|one| !one.trim().is_empty()) {
-            if paragraph.trim().contains('\n') {
-                self.code(paragraph);
-            } else {
-                self.markdown(escaped(paragraph));
-            }
-        }
-    }
-
-    /// Adds a code block.
-    pub(crate) fn code(&mut self, text: &str) {
-        let lines = Vec::from_iter(text.trim_end().lines().map(str::trim_end));
-        self.markdown(format!("~~~text\n{}\n~~~", lines.join("\n")));
-    }
-
-    /// Adds a table whose cells are Markdown, unless it has no rows. Columns that are empty throughout are left out.
-    pub(crate) fn table<const N: usize>(
-        &mut self,
-        head: [&str; N],
-        rows: impl IntoIterator<Item = [String; N]>,
-    ) {
-        let rows = Vec::from_iter(rows);
-        if rows.is_empty() {
-            return;
-        }
-        let is_used = |column: &usize| rows.iter().any(|row| !row[*column].is_empty());
-        let columns = Vec::from_iter((0..N).filter(is_used));
-        let line = |row: &[String; N]| {
-            let cells = columns.iter().map(|at| row[*at].replace('|', "\\|"));
-            format!("| {} |", Vec::from_iter(cells).join(" | "))
-        };
-        let rule = format!("|{}", "---|".repeat(columns.len()));
-        let mut lines = vec![line(&head.map(String::from)), rule];
-        lines.extend(rows.iter().map(line));
-        self.markdown(lines.join("\n"));
-    }
-
     pub(crate) fn finish(self) -> String {
         self.0.join("\n\n") + "\n"
     }
@@ -100,11 +61,7 @@ pub(crate) fn sentence(text: &str) -> String {
 
 /// A code span.
 pub(crate) fn code(text: &str) -> String {
-    if text.is_empty() {
-        String::new()
-    } else {
-        format!("`{text}`")
-    }
+    format!("`{text}`")
 }
 
 /// The items with a separator between them, leaving out the empty ones.
@@ -127,7 +84,7 @@ pub(crate) fn parse(text: &str) -> Parser<'_> {
 }
 
 #[test]
-fn any_text_reads_the_same_in_a_paragraph_and_in_a_table() {
+fn any_text_reads_the_same_in_a_paragraph_and_in_a_list() {
     let texts = [
         (
             "<NAME|ADDR> & *.mp3, *.ogg &amp;",
@@ -139,8 +96,8 @@ fn any_text_reads_the_same_in_a_paragraph_and_in_a_table() {
     ];
     for (text, expected) in texts {
         let mut page = Page(Vec::new());
-        page.text(text);
-        page.table(["/"], [[escaped(text)]]);
+        page.markdown(escaped(text));
+        page.markdown(format!("- /{}", escaped(text)));
         let page = page.finish();
         let read: String = parse(&page)
             .filter_map(|event| match event {

@@ -1,9 +1,8 @@
-//! The manual's examples, which cmd, PowerShell and a Unix shell must all read alike.
-//!
-//! The help's examples are covered by the generated page of commands.
+//! The examples of the manual and of the help, which cmd, PowerShell and a Unix shell must all read alike.
 
 use pulldown_cmark::{Event, Tag, TagEnd};
 
+use crate::commands::help_pages;
 use crate::markdown::parse;
 use crate::pages;
 
@@ -27,7 +26,7 @@ const JSON_ON_WINDOWS: &str = "#on-windows)";
 #[test]
 fn examples_work_in_every_shell() {
     let mut found = Vec::new();
-    for (page, text) in pages() {
+    for (page, text) in pages().into_iter().chain(help_pages()) {
         // The changelog quotes the commands of earlier releases.
         if !page.ends_with("CHANGELOG.md") {
             let faults = faults(&text).into_iter();

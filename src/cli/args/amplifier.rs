@@ -14,7 +14,7 @@ const MIN_IDLE: Duration = Duration::from_secs(10);
 /// The flags of a room whose amplifier switches itself.
 #[derive(Debug, Args)]
 pub struct AmplifierArgs {
-    /// Run this program with the argument "on" before the room sounds, and with "off" when it has fallen silent.
+    /// Run this program with "on" before the room sounds, and with "off" when it has fallen silent.
     #[arg(
         long,
         env = "LANRADIO_AMPLIFIER",
@@ -22,8 +22,8 @@ pub struct AmplifierArgs {
         hide_short_help = true
     )]
     pub amplifier: Option<PathBuf>,
-    /// How long the room must be silent before the amplifier is switched off; at least 10s.
-    #[arg(long, env = "LANRADIO_AMPLIFIER_IDLE", value_name = "DURATION", default_value = "5min", value_parser = idle, hide_short_help = true)]
+    /// Switch the amplifier off after this much silence, at least 10s.
+    #[arg(long, env = "LANRADIO_AMPLIFIER_IDLE", value_name = "TIME", default_value = "5min", value_parser = idle, hide_short_help = true)]
     pub amplifier_idle: Duration,
 }
 

@@ -12,23 +12,16 @@ use lanradio_wire::election::MAX_QUORUM;
 /// Flags of every command. They are global, so its actions accept them too.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
-    /// Delay before the rooms play, 40ms to 5s; longer copes with a worse network.
-    ///
-    /// `send` sets the buffer for all rooms, also of a station that is on air (default 500ms). `listen` can use a different one, but is then out of sync with the other rooms;
-    /// `listen --buffer auto` keeps the buffer as short as the network allows. A sound device needs at least 80ms.
+    /// Delay before the rooms play, 40ms to 5s (default: 500ms); `listen` also takes auto.
     #[arg(short, long, env = "LANRADIO_BUFFER", global = true, value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
     /// The station, if there are several.
-    ///
-    /// `lanradio stations` lists their names.
     #[arg(short, long, env = "LANRADIO_STATION", global = true, value_name = "NAME", value_parser = values::station)]
     pub station: Option<String>,
-    /// Select the station by multicast group: an address that begins with 239, and an even port.
+    /// The station's multicast group, in 239.0.0.0/8 with an even port.
     #[arg(short, long, env = "LANRADIO_GROUP", global = true, value_name = "ADDR[:PORT]", default_value = values::DEFAULT_GROUP, value_parser = values::group)]
     pub group: SocketAddr,
     /// The file that holds the passphrase.
-    ///
-    /// The default is the file written by `lanradio key`, if it exists.
     #[arg(long, env = "LANRADIO_KEY_FILE", global = true, value_name = "PATH")]
     pub key_file: Option<PathBuf>,
     /// Prompt for the passphrase, and do not save it.
@@ -37,7 +30,7 @@ pub struct CommonArgs {
     /// Use no passphrase, even if this computer has one.
     #[arg(long, env = "LANRADIO_NO_KEY", global = true)]
     pub no_key: bool,
-    /// The network interface to use, by name or address (see `lanradio devices`).
+    /// The network interface (see `lanradio devices`).
     #[arg(
         short,
         long,
@@ -46,42 +39,38 @@ pub struct CommonArgs {
         value_name = "NAME|ADDR"
     )]
     pub interface: Option<String>,
-    /// Also look for the station at this computer, by name or address; can be repeated.
-    ///
-    /// Use it across a router or VPN, or if the network drops both multicast and broadcast. Any computer that runs `send` or `listen` will do.
+    /// Also look for the station at this computer, such as one behind a router; can be repeated.
     #[arg(long, env = "LANRADIO_PEER", global = true, value_name = "HOST", value_parser = values::peer, value_delimiter = ',')]
     pub peer: Vec<String>,
-    /// Multicast TTL: 1 stays on this network; add 1 for each router on the way.
+    /// Multicast TTL; add 1 per router.
     #[arg(long, env = "LANRADIO_TTL", global = true, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ttl: u8,
     /// The room's name (default: the computer's name).
     #[arg(short, long, env = "LANRADIO_NAME", global = true, value_name = "NAME", value_parser = values::name)]
     pub name: Option<String>,
-    /// Play only while at least this many running `send` or `listen` commands are connected (default 1).
-    ///
-    /// A computer that runs both counts twice. With 1, the music continues on any computer that is left. With more than half of those
-    /// commands, at most one side keeps playing if the network splits in two. The first `send` sets the quorum for the station, and a later one cannot change it.
+    /// Play only while at least this many `send` or `listen` commands are connected (default: 1).
     #[arg(long, env = "LANRADIO_QUORUM", global = true, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_QUORUM)))]
     pub quorum: Option<u16>,
-    /// Address and port on which this computer serves HTTP to the other computers (default: one of the station's ports).
+    /// Where to serve HTTP to the other computers (default: one of the station's ports).
     #[arg(long, env = "LANRADIO_HTTP", global = true, value_name = "ADDR:PORT")]
     pub http: Option<SocketAddr>,
-    /// Log events to this file, one JSON object per line; - is standard output.
+    /// Log events as JSON lines; - is standard output.
     #[arg(long, env = "LANRADIO_EVENTS", global = true, value_name = "PATH")]
     pub events: Option<PathBuf>,
-    /// Show more detail, including statistics; -vv also traces the election.
+    /// Show more detail; -vv also traces the election.
     #[arg(short, long, env = "LANRADIO_VERBOSE", global = true, value_parser = verbosity, num_args = 0, action = clap::ArgAction::Count)]
     pub verbose: u8,
     /// Show only warnings and errors.
     #[arg(short, long, env = "LANRADIO_QUIET", global = true)]
     pub quiet: bool,
-    /// When to use colours.
+    /// Use colours: auto, always or never.
     #[arg(
         long,
         env = "LANRADIO_COLOR",
         global = true,
         value_name = "WHEN",
-        default_value = "auto"
+        default_value = "auto",
+        hide_possible_values = true
     )]
     pub color: Color,
 }

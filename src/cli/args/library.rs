@@ -10,12 +10,10 @@ use crate::cli::examples::examples;
 /// The flags of `send` and `listen` that concern the library.
 #[derive(Debug, Args)]
 pub struct OfferArgs {
-    /// Add the music in this folder to the library.
-    ///
-    /// Every room can then play it. Repeat the flag for more folders.
+    /// Add a folder to the library; can be repeated.
     #[arg(long, env = "LANRADIO_LIBRARY", value_name = "FOLDER")]
     pub library: Vec<PathBuf>,
-    /// Let saved radios, and addresses from phones and apps, lead this computer to servers on private networks.
+    /// Allow radios and URLs on private networks.
     #[arg(long, env = "LANRADIO_ALLOW_PRIVATE_ADDRESSES", hide_short_help = true)]
     pub allow_private_addresses: bool,
 }

@@ -43,7 +43,7 @@ pub use sounds::{AnnounceArgs, BridgeArgs, LoudnessArgs, OrderArgs, RelayArgs};
 /// `lanradio send`.
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// Music files, folders, playlists, cue sheets or URLs, played in order; - reads from standard input.
+    /// Music files, folders, playlists, cue sheets or URLs; - reads from standard input.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Start over when everything has been played.
@@ -53,16 +53,9 @@ pub struct SendArgs {
     #[arg(long, env = "LANRADIO_SHUFFLE")]
     pub shuffle: bool,
     /// Replace music whose sending computer has left.
-    ///
-    /// When a `send` is stopped with Ctrl-C or its computer drops out, the other computers play its music to the end. With --replace, your music replaces
-    /// that music within seconds, whoever sent it. Music whose `send` is still running is kept, and so is music from the web
-    /// page; `lanradio add --now` interrupts those.
     #[arg(long, env = "LANRADIO_REPLACE", hide_short_help = true)]
     pub replace: bool,
-    /// Send the music to each room separately, never by multicast.
-    ///
-    /// On Wi-Fi with few rooms, this takes less airtime. Rooms that get no multicast switch to unicast by themselves, without this flag. VLC
-    /// and other RTP players cannot play such a station. It holds for all rooms, until the station ends.
+    /// Send to each room separately, never by multicast.
     #[arg(long, env = "LANRADIO_UNICAST", hide_short_help = true)]
     pub unicast: bool,
     /// What comes before the queue, and after it.
@@ -72,8 +65,6 @@ pub struct SendArgs {
     #[command(flatten)]
     pub encoder: EncoderArgs,
     /// Also play on this computer.
-    ///
-    /// It plays on the default sound device, in sync with the other rooms.
     #[arg(long, env = "LANRADIO_LISTEN")]
     pub listen: bool,
     /// How the amplifier is switched.
@@ -96,10 +87,10 @@ pub struct SendArgs {
 /// How music is encoded.
 #[derive(Debug, Args)]
 pub struct EncoderArgs {
-    /// Opus bitrate in kbit/s, 6 to 510; higher sounds better.
+    /// Opus bitrate in kbit/s, 6 to 510.
     #[arg(long, env = "LANRADIO_BITRATE", value_name = "KBPS", default_value = "128", value_parser = values::bitrate, hide_short_help = true)]
     pub bitrate: u32,
-    /// Encoder effort, 0 to 10; more than the default is rarely audible.
+    /// The encoder's effort.
     #[arg(long, env = "LANRADIO_COMPLEXITY", value_name = "0..10", default_value_t = EncoderConfig::default().complexity, value_parser = clap::value_parser!(u8).range(0..=10), hide_short_help = true)]
     pub complexity: u8,
     /// Whether all is made equally loud.
@@ -113,9 +104,7 @@ pub struct AddArgs {
     /// Music files, folders, playlists or cue sheets.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Add the library's best match for these words.
-    ///
-    /// The match is a song, or an album, artist, genre, year or decade of this name.
+    /// Add the library's best match: a song, album, artist, genre, year or decade.
     #[arg(long, env = "LANRADIO_FIND", value_name = "TEXT")]
     pub find: Option<String>,
     /// Play the music now, ahead of the queue.
@@ -141,15 +130,10 @@ pub struct AddArgs {
 /// `lanradio listen`.
 #[derive(Debug, Args)]
 pub struct ListenArgs {
-    /// The sound device (see `lanradio devices`), or a WAV file.
-    ///
-    /// Give default, a device's name or a word of its description, file:PATH.wav, - for standard output (s16le, 48 kHz, stereo), or null to
-    /// discard the sound.
+    /// A device from `lanradio devices`, file:PATH.wav, null, or - for standard output (s16le, 48 kHz, stereo).
     #[arg(short, long, env = "LANRADIO_OUTPUT", value_name = "OUTPUT", default_value = "default", value_parser = OsStringValueParser::new().try_map(values::output))]
     pub output: OutputConfig,
-    /// Volume, 0 to 200 percent.
-    ///
-    /// 100 leaves the level unchanged. Without this flag, the last volume is restored.
+    /// Start at this volume, 0 to 200 percent, instead of the last one.
     #[arg(long, env = "LANRADIO_VOLUME", value_name = "PERCENT", default_value = "100", value_parser = values::volume)]
     pub volume: u16,
     /// The room settings that it fixes.
@@ -158,13 +142,13 @@ pub struct ListenArgs {
     /// How the amplifier is switched.
     #[command(flatten)]
     pub amplifier: AmplifierArgs,
-    /// Exit when the music ends, instead of waiting for more.
+    /// Exit when the music ends.
     #[arg(long, env = "LANRADIO_ONCE")]
     pub once: bool,
-    /// Never take over when the sending computer drops out, and keep no copy of the music.
+    /// Never take over, and keep no copy of the music.
     #[arg(long, env = "LANRADIO_NO_STANDBY", hide_short_help = true)]
     pub no_standby: bool,
-    /// When the sending computer drops out, the computer with the highest number takes over.
+    /// The highest number takes over first.
     #[arg(
         long,
         env = "LANRADIO_PRIORITY",
@@ -174,24 +158,19 @@ pub struct ListenArgs {
         hide_short_help = true
     )]
     pub priority: i16,
-    /// Memory for the copy of the music; 512MiB holds about nine hours.
-    ///
-    /// The default is 512MiB, or a third of the computer's or container's memory if that is less.
+    /// Memory for the copy of the music; unless set, a third of all, up to 512MiB.
     #[arg(long, env = "LANRADIO_CACHE", value_name = "SIZE", default_value = format!("{}MiB", host::cache_mib()), value_parser = values::size, hide_short_help = true)]
     pub cache: u64,
-    /// Give up, with exit code 3, if nothing is on air for this long (default: wait forever).
+    /// Exit with code 3 if nothing is on air for this long.
     #[arg(long, env = "LANRADIO_TIMEOUT", value_name = "DURATION", value_parser = values::duration, hide_short_help = true)]
     pub timeout: Option<Duration>,
-    /// The shortest buffer that --buffer auto may choose (default 60ms).
+    /// The shortest automatic buffer (default: 60ms).
     #[arg(long, env = "LANRADIO_MIN_BUFFER", value_name = "DURATION", value_parser = values::buffer_limit, hide_short_help = true)]
     pub min_buffer: Option<Duration>,
-    /// The longest buffer that --buffer auto may choose (default 2s).
+    /// The longest automatic buffer (default: 2s).
     #[arg(long, env = "LANRADIO_MAX_BUFFER", value_name = "DURATION", value_parser = values::buffer_limit, hide_short_help = true)]
     pub max_buffer: Option<Duration>,
-    /// Opus bitrate in kbit/s, 6 to 510, for library songs and uploads that this computer encodes (default: that of the station's music).
-    ///
-    /// In a settings file, put it under the heading for listen. LANRADIO_BITRATE, and a bitrate above the first heading, apply only to
-    /// send, add and announce.
+    /// Opus bitrate in kbit/s for library songs and uploads, 6 to 510 (default: the station's).
     #[arg(id = "listen_bitrate", long = "bitrate", env = "LANRADIO_LISTEN_BITRATE", value_name = "KBPS", value_parser = values::bitrate, hide_short_help = true)]
     pub bitrate: Option<u32>,
     /// Whether all is made equally loud.

@@ -12,7 +12,7 @@ pub const PLAYBACK_ROOM: &str = "playback_room";
 /// The flag that chooses a station by one of its rooms.
 #[derive(Debug, Args)]
 pub struct RoomArg {
-    /// The station that this room plays.
+    /// Choose the station that this room plays.
     #[arg(id = PLAYBACK_ROOM, long = "room", value_name = "NAME")]
     pub name: Option<String>,
 }

@@ -9,23 +9,22 @@ use lanradio_wire::site::time::Source;
 #[derive(Debug, Args)]
 pub struct ResidentArgs {
     /// Remember everything, and resume after a power cut.
-    ///
-    /// A resident computer stores the rooms, the settings, the queue and its songs.
     #[arg(long, env = "LANRADIO_RESIDENT")]
     pub resident: bool,
-    /// With --resident: disk space for the queue's songs (default: 2GiB, and at most a quarter of the free space).
+    /// A resident's disk space for queued songs (default: 2GiB, at most a quarter of what is free).
     #[arg(long, env = "LANRADIO_DISK_CACHE", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
     pub disk_cache: Option<u64>,
-    /// With --resident: disk space for the songs that staff upload (default: 4GiB, and at most half of the free space).
+    /// A resident's disk space for uploads (default: 4GiB, at most half of what is free).
     #[arg(long, env = "LANRADIO_UPLOAD_QUOTA", value_name = "SIZE", value_parser = size_or_off, hide_short_help = true)]
     pub upload_quota: Option<u64>,
-    /// Whether the timetable may use this computer's clock; auto trusts network time, a battery clock and a virtual machine.
+    /// Whether the timetable may use this computer's clock: auto, trusted or untrusted.
     #[arg(
         long,
         env = "LANRADIO_CLOCK",
         value_name = "TRUST",
         default_value = "auto",
         ignore_case = true,
+        hide_possible_values = true,
         hide_short_help = true
     )]
     pub clock: ClockTrust,

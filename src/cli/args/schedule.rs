@@ -200,7 +200,7 @@ pub(in crate::cli) struct RuleArgs {
         value_name = "FILE|NAME"
     )]
     pub announce: Option<String>,
-    /// Play this playlist, radio, folder, album, artist, genre, year or song on repeat. To say which, write it as in genre:Jazz.
+    /// Repeat this playlist, radio, folder, album, artist, genre, year or song, such as Jazz or genre:Jazz.
     #[arg(
         id = "schedule_play",
         long = "play",
@@ -226,7 +226,7 @@ pub(in crate::cli) struct RuleArgs {
         value_name = "TIME"
     )]
     pub ramp: Option<String>,
-    /// Only in this room; repeat the flag for more rooms.
+    /// Only in this room; can be repeated.
     #[arg(
         id = "schedule_room",
         long = "room",
@@ -300,7 +300,7 @@ pub(in crate::cli) struct SheetArgs {
         value_name = "FILE|NAME"
     )]
     pub announce: Option<String>,
-    /// The room of the rows that name none; repeat the flag for more rooms.
+    /// The room of the rows that name none; can be repeated.
     #[arg(
         id = "schedule_room",
         long = "room",
@@ -308,7 +308,7 @@ pub(in crate::cli) struct SheetArgs {
         value_name = "NAME"
     )]
     pub rooms: Vec<String>,
-    /// Remove all rules that are not in the file. On a terminal, it asks first.
+    /// Remove all rules that are not in the file; a terminal asks first.
     #[arg(
         id = "schedule_replace",
         long = "replace",
@@ -341,9 +341,7 @@ pub(in crate::cli) struct CalendarArgs {
         env = "LANRADIO_SCHEDULE_DRY_RUN"
     )]
     pub dry_run: bool,
-    /// The day type of the titles that are not mapped and name no day type, or ignore.
-    ///
-    /// Without it, no title becomes a holiday unless you say so: a terminal asks about each, and a script's import is refused.
+    /// The day type of all other titles, or ignore; without it, a terminal asks and a script fails.
     #[arg(
         id = "schedule_type",
         long = "type",
@@ -351,9 +349,7 @@ pub(in crate::cli) struct CalendarArgs {
         value_name = "TYPE"
     )]
     pub day_type: Option<String>,
-    /// Give the events with this title a day type, now and in later imports.
-    ///
-    /// "TITLE=" forgets that. Repeat the flag for more titles.
+    /// Give events with this title a day type, in later imports too; "TITLE=" forgets it; can be repeated.
     #[arg(
         id = "schedule_map",
         long = "map",
@@ -361,9 +357,7 @@ pub(in crate::cli) struct CalendarArgs {
         value_name = "TITLE=TYPE"
     )]
     pub mappings: Vec<String>,
-    /// Leave out the events with this title, now and in later imports.
-    ///
-    /// Repeat the flag for more titles.
+    /// Leave out events with this title, in later imports too; can be repeated.
     #[arg(
         id = "schedule_ignore",
         long = "ignore",
@@ -371,10 +365,8 @@ pub(in crate::cli) struct CalendarArgs {
         value_name = "TITLE"
     )]
     pub ignored: Vec<String>,
-    /// Whether the file's end dates belong to their events.
-    ///
-    /// Without it, the file decides. If it is ambiguous, a terminal asks, and a script's import is refused.
-    #[arg(id = "schedule_ends", long = "ends", env = "LANRADIO_SCHEDULE_ENDS", value_name = "MEANING", value_parser = ["included", "excluded"])]
+    /// Whether the events' end dates are included or excluded (default: the file decides).
+    #[arg(id = "schedule_ends", long = "ends", env = "LANRADIO_SCHEDULE_ENDS", value_name = "MEANING", value_parser = ["included", "excluded"], hide_possible_values = true)]
     pub ends: Option<String>,
     /// The last day of the file's last event, if that has only a start.
     #[arg(

@@ -15,19 +15,14 @@ use lanradio_core::clips::Address;
 /// What `send` has before the queue, and after it.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
-    /// Send live sound from a microphone or line-in.
-    ///
-    /// Give default, or a name from `lanradio devices`; the input "lanradio" is whatever this computer plays. On Windows, "lanradio:NAME" is
-    /// what it plays on the output NAME. The queue pauses meanwhile.
+    /// Send a microphone or line-in; the device "lanradio" is whatever this computer plays.
     #[arg(long, env = "LANRADIO_INPUT", value_name = "DEVICE", num_args = 0..=1, default_missing_value = "default")]
     pub input: Option<String>,
-    /// Send only the left or right channel of --input, or a mono mix, on both sides.
-    ///
-    /// Use left for a microphone in the first socket of an interface with two inputs.
+    /// What to send of --input: stereo, left, right or mono.
     #[arg(
         long,
         env = "LANRADIO_INPUT_CHANNEL",
-        value_name = "stereo|left|right|mono",
+        value_name = "WHICH",
         value_enum,
         default_value_t,
         ignore_case = true,
@@ -35,8 +30,7 @@ pub struct OrderArgs {
         hide_short_help = true
     )]
     pub input_channel: InputChannel,
-    /// Send live sound from another program, through standard input (-) or a named pipe: WAV and other formats, or raw stereo PCM (see
-    /// --live-format and --live-rate).
+    /// Send live sound from standard input (-) or a named pipe, in a file format or as raw stereo PCM.
     #[arg(
         long,
         env = "LANRADIO_LIVE",
@@ -44,24 +38,19 @@ pub struct OrderArgs {
         hide_short_help = true
     )]
     pub live: Option<PathBuf>,
-    /// Sample rate of raw PCM in the --live pipe.
+    /// The sample rate of raw PCM.
     #[arg(long, env = "LANRADIO_LIVE_RATE", value_name = "HZ", default_value_t = 44_100, value_parser = clap::value_parser!(u32).range(8_000..=384_000), hide_short_help = true)]
     pub live_rate: u32,
-    /// Sample format of raw PCM in the --live pipe: s16le, s24le (3 bytes), s24-32le (24 bits in 4 bytes), s32le, f32le or f64le.
-    ///
-    /// The names that ALSA, shairport-sync and librespot use also work, such as S32_LE, S24_3LE (3 bytes), S24_LE (4 bytes) and F32. Input
-    /// that is clearly in another format is muted, with a warning.
+    /// The format of raw PCM: s16le, s24le, s24-32le, s32le, f32le or f64le.
     #[arg(long, env = "LANRADIO_LIVE_FORMAT", value_name = "FORMAT", default_value = "s16le", value_parser = str::parse::<SampleFormat>, hide_short_help = true)]
     pub live_format: SampleFormat,
-    /// Let the music return after the live sound has been silent for this long; 0 means never (default: 5s for --live, never for --input).
+    /// Resume the music after this much silence; 0 means never (default: 5s for --live, 0 for --input).
     #[arg(long, env = "LANRADIO_LIVE_IDLE", value_name = "TIME", value_parser = values::duration, hide_short_help = true)]
     pub live_idle: Option<Duration>,
-    /// The level below which live sound counts as silent for --live-idle (default: -55 for --input, digital silence for --live).
-    ///
-    /// Raise it, for example to -45, if hiss or hum keeps the music from returning. Lower it if quiet passages are cut off.
+    /// The level that counts as silence (default: -55 for --input, digital silence for --live).
     #[arg(long, env = "LANRADIO_LIVE_THRESHOLD", value_name = "DBFS", value_parser = values::threshold, allow_hyphen_values = true, hide_short_help = true)]
     pub live_threshold: Option<f32>,
-    /// Music to play on repeat whenever there is nothing else.
+    /// Music to repeat whenever there is nothing else.
     #[arg(long, env = "LANRADIO_FALLBACK", value_name = "FOLDER")]
     pub fallback: Option<PathBuf>,
 }
@@ -69,7 +58,7 @@ pub struct OrderArgs {
 /// Whether all is made equally loud.
 #[derive(Debug, Args)]
 pub struct LoudnessArgs {
-    /// Do not normalise the loudness of music that is sent from or uploaded to this computer.
+    /// Do not normalise the loudness of songs and uploads.
     #[arg(long, env = "LANRADIO_NO_LOUDNESS", hide_short_help = true)]
     pub no_loudness: bool,
 }
@@ -86,9 +75,7 @@ pub struct AnnounceArgs {
     /// Play a chime first.
     #[arg(long, env = "LANRADIO_CHIME")]
     pub chime: bool,
-    /// Play it only in this room (see `lanradio rooms`).
-    ///
-    /// The room may be on any station. Repeat the flag for more rooms.
+    /// Play it only in this room, on any station; can be repeated.
     #[arg(long, env = "LANRADIO_ROOM", value_name = "NAME")]
     pub room: Vec<String>,
     /// Play it in the rooms of all stations, except those that are off.
@@ -137,7 +124,7 @@ pub struct BridgeArgs {
     /// The station's multicast group, as for --group.
     #[arg(value_name = "GROUP", value_parser = values::group)]
     pub carried: Option<SocketAddr>,
-    /// The interface of the second network; --interface names the first. A computer with exactly two networks needs neither flag.
+    /// The second network's interface, if this computer has more than two; --interface names the first.
     #[arg(long, env = "LANRADIO_TO", value_name = "NAME|ADDR")]
     pub to: Option<String>,
     /// What all commands share.

@@ -1,4 +1,4 @@
-//! Selection of the flags that each command's help shows, and their headings.
+//! Selection of the flags that each command's help shows, their headings, and the footer.
 //!
 //! Every command accepts all shared flags ([`CommonArgs`]), so that one set of flags, variables and settings works everywhere. Listing them
 //! all would bury the few that matter to a small command such as `next`. Only the long help of `send` and `listen` lists them all; the other
@@ -9,17 +9,22 @@ use std::sync::LazyLock;
 use clap::{Arg, Args, Command, Id};
 
 use super::Length;
-use crate::cli::args::CommonArgs;
+use crate::cli::args::{CommonArgs, PLAYBACK_ROOM};
+use crate::cli::tree::variable_of;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
 
 /// The last line of a long help that leaves out shared flags.
 pub(super) const POINTER: &str =
     "For more flags (network, passphrase, logging), see `lanradio help listen`.";
 
+/// How every long help explains variables.
+pub(super) const VARIABLES: &str =
+    "Flags are also variables: --key-file is LANRADIO_KEY_FILE, and so on.";
+
 const ROOM: &str = "Room";
 
 /// The headings in the long help of `send` and `listen`, in order, with the ids of their flags. The room settings are under [`ROOM`] too.
-const HEADINGS: [(&str, &[&str]); 11] = [
+const HEADINGS: [(&str, &[&str]); 7] = [
     (
         ROOM,
         &[
@@ -46,16 +51,29 @@ const HEADINGS: [(&str, &[&str]); 11] = [
         ],
     ),
     (
-        "Sound quality",
-        &["bitrate", "listen_bitrate", "complexity", "no_loudness"],
+        "Storage and takeover",
+        &[
+            "resident",
+            "disk_cache",
+            "upload_quota",
+            "cache",
+            "no_standby",
+            "priority",
+            "quorum",
+        ],
     ),
     (
-        "Web page and apps",
-        &["page", "http_name", "control", "mpd"],
+        "Access",
+        &[
+            "page",
+            "http_name",
+            "control",
+            "mpd",
+            "key_file",
+            "ask_key",
+            "no_key",
+        ],
     ),
-    ("Storage", &["resident", "disk_cache", "upload_quota"]),
-    ("Timetable", &["clock"]),
-    ("Passphrase", &["key_file", "ask_key", "no_key"]),
     (
         "Network",
         &[
@@ -70,7 +88,6 @@ const HEADINGS: [(&str, &[&str]); 11] = [
             "http",
         ],
     ),
-    ("Takeover", &["no_standby", "priority", "cache", "quorum"]),
     ("Logging", &["verbose", "quiet", "color", "events"]),
 ];
 
@@ -86,9 +103,7 @@ pub fn is_shared(flag: &Arg) -> bool {
 /// Hides the shared flags that have no effect on the command or action at `path`.
 pub(super) fn without_idle(command: Command, path: &[&str]) -> Command {
     command.mut_args(|flag| match (path, flag.get_id().as_str()) {
-        (["schedule", "add"], "station") => flag
-            .help("Only in the rooms of this station")
-            .long_help(None::<&str>),
+        (["schedule", "add"], "station") => flag.help("Only in the rooms of this station"),
         (["playlist", "play" | "save" | "add"] | ["radio", "play"], "station") => flag,
         (_, id) if is_shared(&flag) && has_no_effect(path[0], id) => flag.hide(true),
         _ => flag,
@@ -136,10 +151,14 @@ pub(super) fn with_headings(mut command: Command) -> Command {
     command
 }
 
-/// Ends a help page with the places that have more.
-pub(super) fn with_pointer(page: Command, path: &[&str], length: Length) -> Command {
+/// Ends a help page with the rule for variables, and the places that have more.
+pub(super) fn with_footer(page: Command, path: &[&str], length: Length) -> Command {
     let name = path.join(" ");
     let mut lines = Vec::new();
+    if length == Length::Long {
+        lines.push(VARIABLES.into());
+        lines.extend(exceptions(&page));
+    }
     if page.has_subcommands() {
         lines.push(format!(
             "Each action has its own help: `lanradio help {name} ACTION`."
@@ -155,6 +174,20 @@ pub(super) fn with_pointer(page: Command, path: &[&str], length: Length) -> Comm
     } else {
         page.after_help(lines.join("\n"))
     }
+}
+
+/// A sentence that names the exceptions to [`VARIABLES`] among the flags of `page`, if there are any.
+fn exceptions(page: &Command) -> Option<String> {
+    let exception = |flag: &Arg| {
+        if flag.get_id() == PLAYBACK_ROOM {
+            return Some("--room has none".into());
+        }
+        let (long, variable) = (flag.get_long()?, flag.get_env()?.to_str()?);
+        (variable != variable_of(long)).then(|| format!("--{long} is {variable}"))
+    };
+    let shown = page.get_arguments().filter(|flag| !flag.is_hide_set());
+    let all = Vec::from_iter(shown.filter_map(exception));
+    (!all.is_empty()).then(|| format!("However, {}.", all.join(", ")))
 }
 
 fn lists_all(command: &str) -> bool {

@@ -14,6 +14,7 @@ use clap::{Arg, Command, CommandFactory};
 use super::commands::Cli;
 pub use super::groups::{GROUPS, Group};
 use super::tree;
+pub use super::tree::variable_of;
 pub use flags::is_shared;
 
 /// The summary comes first, and then the examples.
@@ -71,11 +72,27 @@ fn pages(command: Command, length: Length) -> Command {
         let page = flags::without_rare(flags::without_idle(page, path), path);
         let page = match length {
             // One list reads better than headings with a flag or two each.
-            Length::Short => page.mut_args(|flag| flag.hide_env(true)),
-            Length::Long => flags::with_headings(page),
+            Length::Short => page,
+            Length::Long => in_columns(flags::with_headings(page)),
         };
-        flags::with_pointer(page, path, length).help_template(TEMPLATE)
+        let page = page.mut_args(|flag| flag.hide_env(true));
+        flags::with_footer(page, path, length).help_template(TEMPLATE)
     })
+}
+
+/// Moves everything into the short help, which clap then prints for `--help` too. Its long layout would take four lines for each flag.
+fn in_columns(page: Command) -> Command {
+    let about = page.get_long_about().map(ToString::to_string);
+    let details = about.as_deref().and_then(|about| about.split_once("\n\n"));
+    let page = match (details, page.get_before_help().cloned()) {
+        (Some((_, details)), Some(examples)) => {
+            page.before_help(format!("{details}\n\n{examples}"))
+        }
+        (Some((_, details)), None) => page.before_help(details.to_owned()),
+        (None, _) => page,
+    };
+    page.long_about(None::<&str>)
+        .mut_args(|flag| flag.hide_short_help(false))
 }
 
 /// Changes the page of a command or an action, given its names, such as `["schedule", "add"]`.

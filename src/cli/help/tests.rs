@@ -1,6 +1,6 @@
 //! Tests of the help pages.
 
-use super::flags::POINTER;
+use super::flags::{POINTER, VARIABLES};
 use super::overview::RARE;
 use super::*;
 use crate::cli::tests::{all_commands, verdict};
@@ -28,7 +28,11 @@ const SHARED: [&str; 16] = [
 
 /// The answer to a command line that asks for help, on a terminal of 100 columns.
 fn answer(line: &str) -> clap::Error {
-    let cli = Cli::command().term_width(100);
+    answer_at(100, line)
+}
+
+fn answer_at(columns: usize, line: &str) -> clap::Error {
+    let cli = Cli::command().term_width(columns);
     let words = Vec::from_iter(
         format!("lanradio {line}")
             .split_whitespace()
@@ -52,9 +56,10 @@ fn all_pages(length: Length) -> Vec<(String, String)> {
     let mut cli = overview::with_list(cli.term_width(100), length);
     cli.build();
     let render = |page: &mut Command| {
-        let text = match length {
-            Length::Short => page.render_help(),
-            Length::Long => page.render_long_help(),
+        // Only the overview uses clap's long layout.
+        let text = match (length, page.get_name()) {
+            (Length::Long, "lanradio") => page.render_long_help(),
+            _ => page.render_help(),
         };
         (
             page.get_bin_name().unwrap_or("lanradio").to_owned(),
@@ -137,6 +142,23 @@ fn short_help_fits_a_screen_and_has_no_jargon() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn long_help_has_at_most_100_lines_and_explains_variables_once() {
+    for (name, _) in all_commands(&Cli::command()) {
+        for columns in [80, 100] {
+            let page = answer_at(columns, &format!("{name} --help")).to_string();
+            let lines = page.lines().count();
+            assert!(lines <= 100, "{lines} lines of {columns} columns: {page}");
+            assert_eq!(page.matches(VARIABLES).count(), 1, "{page}");
+            assert!(!page.contains("[env:"), "{page}");
+            // One flag with a long help of its own would bring back clap's long layout.
+            assert!(!page.contains("see a summary"), "{page}");
+        }
+    }
+    assert!(answer_at(80, "--help").to_string().lines().count() <= 100);
+}
+
+#[test]
 fn help_uses_one_word_for_each_thing() {
     for (_, page) in all_pages(Length::Long) {
         let page = page.replace("--first-box", "");
@@ -177,8 +199,12 @@ fn every_flag_is_in_the_help_of_its_command_or_an_action_or_of_send_and_listen()
         let own = of(command.get_name());
         for flag in tree::flags(command) {
             let long = flag.get_long().unwrap();
-            let variable = format!("_{}=", long.to_uppercase().replace('-', "_"));
-            let has_variable = |help: &str| flag.get_env().is_none() || help.contains(&variable);
+            let explanation = match flag.get_env().map(|name| name.to_str().unwrap()) {
+                None => format!("--{long} has none"),
+                Some(name) if name == variable_of(long) => VARIABLES.into(),
+                Some(name) => format!("--{long} is {name}"),
+            };
+            let has_variable = |help: &str| help.replace('\n', " ").contains(&explanation);
             let is_in = |help: &str| lists(help, &format!("--{long}")) && has_variable(help);
             let is_pointed_to =
                 is_shared(flag) && own.contains(POINTER) && is_in(&send) && is_in(&listen);

@@ -26,8 +26,7 @@ pub const DELAY: RoomSetting = RoomSetting {
     kind: SettingKind::Offset {
         max_us: MAX_DELAY_US,
     },
-    flag_help: "Play this much later than the other rooms, or earlier (-20ms).\n\n\
-                A negative delay compensates for an amplifier's latency, and must leave at least 40ms of the buffer. The maximum is 5s.",
+    flag_help: "Play up to 5s later than the other rooms (30ms), or earlier (-20ms)",
     is_in_short_help: true,
     action_help: "Play later than the other rooms (30ms), or earlier (-20ms)",
     example: "30ms",
@@ -44,7 +43,7 @@ pub const CHANNEL: RoomSetting = RoomSetting {
         words: &["stereo", "mono", "left", "right"],
         for_one_speaker: &["left", "right"],
     },
-    flag_help: "Play only one channel, or both as mono. Two speakers with the same --name, left and right, are a stereo pair.",
+    flag_help: "Play stereo, mono, or the left or right of a pair",
     is_in_short_help: false,
     action_help: "Play stereo, mono, left or right",
     example: "left",
@@ -63,8 +62,7 @@ pub const BASS: RoomSetting = RoomSetting {
     field: "bass_db",
     column: "bass_db",
     kind: SettingKind::Decibels { max_db: 10 },
-    flag_help: "Turn the bass up or down, from -10 to 10 dB.\n\n\
-                A boost makes the rest of the sound quieter, so that nothing clips.",
+    flag_help: "Turn the bass up or down, from -10 to 10 dB",
     is_in_short_help: false,
     action_help: "Turn the bass up or down, from -10 to 10 dB",
     example: "-6",
@@ -78,8 +76,7 @@ pub const TREBLE: RoomSetting = RoomSetting {
     field: "treble_db",
     column: "treble_db",
     kind: SettingKind::Decibels { max_db: 10 },
-    flag_help: "Turn the treble up or down, from -10 to 10 dB.\n\n\
-                A boost makes the rest of the sound quieter, so that nothing clips.",
+    flag_help: "Turn the treble up or down, from -10 to 10 dB",
     is_in_short_help: false,
     action_help: "Turn the treble up or down, from -10 to 10 dB",
     example: "3",
@@ -112,7 +109,7 @@ pub struct RoomSetting {
     pub(super) column: &'static str,
     /// The values that it takes.
     pub kind: SettingKind,
-    /// The flag's help. The short help shows only the first paragraph.
+    /// The flag's help.
     pub flag_help: &'static str,
     /// Whether `listen -h` shows the flag.
     pub is_in_short_help: bool,
