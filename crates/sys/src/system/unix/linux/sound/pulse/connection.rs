@@ -133,7 +133,7 @@ impl Connection {
                 sample_rate: rate_hz,
             },
             channel_map: protocol::ChannelMap::stereo(),
-            sink_name: target.sink.clone(),
+            sink_name: target.sink.clone().or_else(environment::sink),
             buffer_attr: BufferAttr {
                 target_length: PERIODS * period_bytes,
                 pre_buffering: (PERIODS - 1) * period_bytes,

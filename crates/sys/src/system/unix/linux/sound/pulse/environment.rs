@@ -1,10 +1,9 @@
-//! What PulseAudio's clients take from the environment: the server's socket, the cookie, and the properties of a stream.
+//! What PulseAudio's clients take from the environment: the server's socket, the cookie, and the sink and properties of a stream.
 
 use std::env;
-use std::ffi::{CStr, CString, OsStr};
+use std::ffi::{CStr, CString};
 use std::fs::File;
 use std::io::{self, Read};
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use pulseaudio::protocol::{Prop, Props};
@@ -17,14 +16,14 @@ const COOKIE_BYTES: usize = 256;
 ///
 /// `pulseaudio::socket_path_from_env` would choose the local server although `PULSE_SERVER` names another computer.
 pub(super) fn socket_path(server: Option<&CStr>) -> io::Result<PathBuf> {
-    let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
-    let server = server.map(|server| OsStr::from_bytes(server.to_bytes()).to_owned());
-    if let Some(server) = server.or_else(|| variable("PULSE_SERVER")) {
-        let address = server.as_bytes();
-        return match address.strip_prefix(b"unix:").unwrap_or(address) {
-            path @ [b'/', ..] => Ok(OsStr::from_bytes(path).into()),
-            _ => Err(io::Error::other("the server is not a Unix socket")),
-        };
+    let server = server.map(|server| server.to_string_lossy().into_owned());
+    if let Some(list) = server.or_else(|| variable("PULSE_SERVER")) {
+        // The first of a list is preferred. A desktop session puts the machine's id before it, in braces.
+        let first = list.split_whitespace().next().unwrap_or_default();
+        let address = first.split_once('}').map_or(first, |(_, address)| address);
+        let path = Path::new(address.strip_prefix("unix:").unwrap_or(address));
+        return (path.is_absolute().then(|| path.into()))
+            .ok_or_else(|| io::Error::other("the server is not a Unix socket"));
     }
     let folder = variable("PULSE_RUNTIME_PATH")
         .map(PathBuf::from)
@@ -33,6 +32,15 @@ pub(super) fn socket_path(server: Option<&CStr>) -> io::Result<PathBuf> {
     Ok(own
         .filter(|socket| socket.exists())
         .unwrap_or_else(|| SYSTEM_SOCKET.into()))
+}
+
+/// The sink that replaces the server's default.
+pub(super) fn sink() -> Option<CString> {
+    CString::new(variable("PULSE_SINK")?).ok()
+}
+
+fn variable(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
 }
 
 /// The user's cookie. Without one it is all zeros, because the server insists on the length even if it needs no cookie.
@@ -79,7 +87,11 @@ mod tests {
 
     #[test]
     fn server_on_another_computer_is_not_replaced_by_the_local_one() {
-        for server in [c"unix:/tmp/sound", c"/tmp/sound"] {
+        for server in [
+            c"unix:/tmp/sound",
+            c"/tmp/sound",
+            c"{0f3a}unix:/tmp/sound tcp:attic:4713",
+        ] {
             assert_eq!(socket_path(Some(server)).unwrap(), Path::new("/tmp/sound"));
         }
         for server in [c"attic", c"tcp:attic:4713"] {
