@@ -166,7 +166,9 @@ impl Reason {
         match self {
             Reason::NoPermission => "if that is music, make it readable for lanradio's user",
             Reason::DiskError => "check the disk, or the server of its share",
-            Reason::Damaged => "copy such files again, or remove them",
+            Reason::Damaged => {
+                "copy such files again or remove them, and save playlists and cue sheets as UTF-8"
+            }
             Reason::NeedsFfmpeg => "install ffmpeg on that computer",
             Reason::Protected => "replace such files with unprotected copies, or remove them",
             Reason::BadLink => "remove such links, and offer their targets with another --library",

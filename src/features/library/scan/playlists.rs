@@ -43,8 +43,8 @@ pub(super) fn entries(path: &Path, tops: &[String]) -> Result<Vec<String>, Failu
     let kind = Kind::sniff(&bytes).or(kind_of(path)).unwrap_or(Kind::M3u);
     let parsed =
         playlists::parse(kind, &bytes, MAX_PLAYLIST_ENTRIES).map_err(|error| match error {
-            PlaylistError::NotText(_) => Failure::Refused(Reason::Damaged),
-            _ => TOO_LARGE,
+            PlaylistError::TooLong(_) => TOO_LARGE,
+            _ => Failure::Refused(Reason::Damaged),
         })?;
     let page = playlists::code_page(&bytes);
     let folder = path.parent().unwrap_or(path);

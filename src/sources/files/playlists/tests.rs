@@ -100,9 +100,25 @@ fn references_are_replaced_beside_a_bare_ampersand() {
 }
 
 #[test]
-fn damaged_markup_is_refused_instead_of_losing_the_later_entries() {
-    let asx = br#"<asx><entry><ref href="a""/></entry><entry><ref href="b"/></entry></asx>"#;
-    assert_eq!(parse(Kind::Asx, asx, 9), Err(PlaylistError::Malformed));
+fn damaged_markup_costs_no_entry() {
+    let [a, b] = ["a", "b"].map(|name| format!(r#"<entry><ref href="{name}"/></entry>"#));
+    for asx in [
+        format!(r#"<asx><entry><ref href="a""/></entry>{b}</asx>"#),
+        r#"<asx><entry><ref href="a""/></entry><entry><ref href="b""/></entry>"#.to_owned(),
+        format!("<asx><abstract>I <3 Rock'n Roll</abstract>{a}<abstract>It's</abstract>{b}"),
+        format!(r#"<?xml version="1.0"><! Copyright ><asx>{a}{b}</asx>"#),
+        format!(r#"<asx><param value="12" single"/>{a}<param value="<b>x</b>"/>{b}"#),
+        format!("<asx>{a}{b}</asx><script>if (a<b) c = '>';</script>"),
+    ] {
+        assert_eq!(entries(&asx), ["a", "b"], "{asx}");
+    }
+}
+
+#[test]
+fn markup_that_is_damaged_throughout_is_refused() {
+    let asx = format!("<asx>{}", "<? >".repeat(1000));
+    let parsed = parse(Kind::Asx, asx.as_bytes(), 9);
+    assert_eq!(parsed, Err(PlaylistError::Malformed));
 }
 
 #[test]

@@ -11,6 +11,9 @@ use super::text::{MAX_VALUE_BYTES, Text};
 use super::{Draft, Kind, Length, PlaylistError};
 use lanradio_media::tags::clean;
 
+/// Finding that a tag is damaged may take a search to the end of the document. All such searches together may cover it this many times.
+const MAX_SEARCHES: usize = 64;
+
 /// What a tag means for the playlist.
 enum Meaning {
     /// An entry begins.
@@ -28,7 +31,7 @@ enum Meaning {
 
 /// The format that the root element stands for.
 pub(super) fn kind_of(text: &Text<'_>) -> Option<Kind> {
-    root_of(&mut reader_of(&text.markup()))
+    Markup::of(&text.markup()).root()
 }
 
 /// Parses a playlist. A truncated one yields the entries that it has.
@@ -38,8 +41,8 @@ pub(super) fn parse(
     max_entries: usize,
 ) -> Result<Vec<Draft>, PlaylistError> {
     let document = text.markup();
-    let mut reader = reader_of(&document);
-    if root_of(&mut reader) != Some(kind) {
+    let mut markup = Markup::of(&document);
+    if markup.root() != Some(kind) {
         return Err(PlaylistError::Malformed);
     }
     // The first name counts, because an extension may nest elements of the same name.
@@ -50,7 +53,7 @@ pub(super) fn parse(
     let mut mirrors = 0;
     let mut is_in_entry = false;
     let mut list_title = None;
-    while let Some(meaning) = next_meaning(kind, &mut reader, &document)? {
+    while let Some(meaning) = markup.next_meaning(kind)? {
         match (meaning, drafts.last_mut().filter(|_| is_in_entry)) {
             (Meaning::Begin, _) => {
                 drafts.push(Draft::default());
@@ -92,58 +95,88 @@ pub(super) fn parse(
     Ok(drafts)
 }
 
-fn reader_of(document: &str) -> Reader<&[u8]> {
-    let mut reader = Reader::from_str(document);
-    let config = reader.config_mut();
-    config.allow_dangling_amp = true;
-    config.allow_unmatched_ends = true;
-    config.check_end_names = false;
-    reader
+/// The part of a document that has not been read yet.
+struct Markup<'a> {
+    rest: &'a str,
+    /// How many more bytes may be searched for the ends of damaged tags.
+    budget: usize,
 }
 
-/// Reads up to the root element, and returns the format that it stands for.
-fn root_of(reader: &mut Reader<&[u8]>) -> Option<Kind> {
-    let root = loop {
-        match reader.read_event().ok()? {
-            Event::Start(tag) | Event::Empty(tag) => break tag,
-            Event::Eof => return None,
-            _ => {}
+impl<'a> Markup<'a> {
+    fn of(document: &'a str) -> Self {
+        Markup {
+            rest: document,
+            budget: document.len().saturating_mul(MAX_SEARCHES),
         }
-    };
-    match root.local_name().as_ref().to_ascii_lowercase().as_str() {
-        "playlist" => Some(Kind::Xspf),
-        "asx" => Some(Kind::Asx),
-        "smil" => Some(Kind::Wpl),
-        _ => None,
     }
-}
 
-/// Reads up to the next tag that means something. `None` at the end of the document.
-fn next_meaning(
-    kind: Kind,
-    reader: &mut Reader<&[u8]>,
-    document: &str,
-) -> Result<Option<Meaning>, PlaylistError> {
-    let entry = if kind == Kind::Xspf { "track" } else { "entry" };
-    loop {
-        let unread = *reader.get_ref();
-        let meaning = match reader.read_event() {
-            Ok(Event::Start(tag) | Event::Empty(tag)) => {
-                let following = &document[document.len() - reader.get_ref().len()..];
-                meaning_of(kind, &tag, following)
+    /// Reads up to the root element, and returns the format that it stands for.
+    fn root(&mut self) -> Option<Kind> {
+        let root = loop {
+            if let Event::Start(tag) | Event::Empty(tag) = self.next_event().ok()?? {
+                break tag;
             }
-            Ok(Event::End(tag)) if tag.local_name().as_ref().eq_ignore_ascii_case(entry) => {
-                Some(Meaning::End)
-            }
-            Ok(Event::Eof) => return Ok(None),
-            Ok(_) => None,
-            // The document is cut off within a tag.
-            Err(_) if !unread.contains(&b'>') => return Ok(None),
-            Err(_) => return Err(PlaylistError::Malformed),
         };
-        if meaning.is_some() {
-            return Ok(meaning);
+        match root.local_name().as_ref().to_ascii_lowercase().as_str() {
+            "playlist" => Some(Kind::Xspf),
+            "asx" => Some(Kind::Asx),
+            "smil" => Some(Kind::Wpl),
+            _ => None,
         }
+    }
+
+    /// Reads up to the next tag that means something. `None` at the end of the document.
+    fn next_meaning(&mut self, kind: Kind) -> Result<Option<Meaning>, PlaylistError> {
+        let entry = if kind == Kind::Xspf { "track" } else { "entry" };
+        while let Some(event) = self.next_event()? {
+            let meaning = match event {
+                Event::Start(tag) | Event::Empty(tag) => meaning_of(kind, &tag, self.rest),
+                Event::End(tag) if tag.local_name().as_ref().eq_ignore_ascii_case(entry) => {
+                    Some(Meaning::End)
+                }
+                _ => None,
+            };
+            if meaning.is_some() {
+                return Ok(meaning);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads the next tag, comment or declaration. `None` at the end of the document, which may be within a tag.
+    ///
+    /// A stray quote would make a tag swallow those that follow. A tag that has no end, or contains another, therefore ends at its first `>`.
+    fn next_event(&mut self) -> Result<Option<Event<'a>>, PlaylistError> {
+        while let Some(start) = self.rest.find('<') {
+            let markup = &self.rest[start..];
+            let mut reader = Reader::from_str(markup);
+            reader.config_mut().allow_unmatched_ends = true;
+            let event = reader.read_event();
+            let length = markup.len() - reader.get_ref().len();
+            let searched = match event {
+                Ok(Event::Start(_) | Event::Empty(_) | Event::End(_))
+                    if markup[1..length].contains('<') =>
+                {
+                    length
+                }
+                Ok(event) => {
+                    self.rest = &markup[length..];
+                    return Ok(Some(event));
+                }
+                Err(_) => markup.len(),
+            };
+            let left = self.budget.checked_sub(searched);
+            self.budget = left.ok_or(PlaylistError::Malformed)?;
+            let Some((tag, following)) = markup[1..].split_once('>') else {
+                break;
+            };
+            self.rest = tag.find('<').map_or(following, |at| &markup[1 + at..]);
+            if let Some(name_length @ 1..) = tag.find(|c: char| !c.is_ascii_alphabetic()) {
+                let tag = BytesStart::from_content(tag, name_length);
+                return Ok(Some(Event::Start(tag)));
+            }
+        }
+        Ok(None)
     }
 }
 
