@@ -53,7 +53,13 @@ fn text(bytes: &[u8]) -> String {
     } else {
         bytes.to_vec()
     };
-    decode(&bytes, code_page([bytes.as_slice()]))
+    match str::from_utf8(&bytes) {
+        // Servers cut a long title, even within a character. After ASCII alone, the last byte may as well be a letter of a code page.
+        Err(cut) if cut.error_len().is_none() && !bytes[..cut.valid_up_to()].is_ascii() => {
+            String::from_utf8_lossy(&bytes[..cut.valid_up_to()]).into_owned()
+        }
+        _ => decode(&bytes, code_page([bytes.as_slice()])),
+    }
 }
 
 /// HTML takes the character numbers from 128 to 159 as Windows-1252, as in `It&#146;s`. html-escape yields control characters for them.
@@ -231,6 +237,14 @@ mod tests {
                 "Кино",
                 "Группа крови",
             ),
+        ]);
+    }
+
+    #[test]
+    fn title_that_is_cut_within_a_character_stays_readable() {
+        check::<&[u8]>(&[
+            (b"Zo\xc3\xab - Caf\xc3", "Zoë", "Caf"),
+            (b"Sch\xf6ner Gru\xdf", "", "Schöner Gruß"),
         ]);
     }
 
