@@ -12,6 +12,8 @@ mapfile -t tests < <(find web/tests -name '*.js')
 tools=${CARGO_TARGET_DIR:-target}/page-lint
 mkdir -p "$tools"
 cp -p scripts/page/{.npmrc,package.json,package-lock.json,eslint.config.mjs} "$tools"
+# openapi-typescript needs the API of TypeScript 5, so the compiler that checks the types is installed under another name.
+tsc=$tools/node_modules/typescript-7/bin/tsc
 strict=(--noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --moduleResolution bundler)
 
 set -x
@@ -20,7 +22,7 @@ set -x
 "$tools/node_modules/.bin/openapi-typescript" docs/openapi.json --root-types --root-types-no-schema-prefix \
     --output web/model/api.d.ts
 "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" "${tests[@]}" scripts/page/eslint.config.mjs
-"$tools/node_modules/.bin/tsc" "${strict[@]}" "${scripts[@]}"
+"$tsc" "${strict[@]}" "${scripts[@]}"
 # Only the tests may use Node.js, so they are checked separately.
-"$tools/node_modules/.bin/tsc" "${strict[@]}" --skipLibCheck --typeRoots "$tools/node_modules/@types" --types node "${tests[@]}"
+"$tsc" "${strict[@]}" --skipLibCheck --typeRoots "$tools/node_modules/@types" --types node "${tests[@]}"
 node --import ./web/tests/support/browser.js --test --test-reporter spec web/tests/*.test.js

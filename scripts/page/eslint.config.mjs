@@ -1,9 +1,8 @@
 // Lint rules for the web page. Run from the repository's root, as scripts/lint.sh does.
-import { createRequire } from 'node:module';
-
 import js from '@eslint/js';
+import compatibility from '@mdn/browser-compat-data' with { type: 'json' };
 
-const { api, javascript } = createRequire(import.meta.url)('@mdn/browser-compat-data');
+const { api, javascript } = compatibility;
 
 /** The oldest browsers that docs/use/page.md promises. */
 const OLDEST = { safari_ios: '15.4', chrome: '108', firefox: '121' };

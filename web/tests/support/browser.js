@@ -1,9 +1,9 @@
 // The parts of a browser that the model uses. Node.js loads this before each test file.
 
-import { webcrypto } from 'node:crypto';
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
 
-register('./resolve.js', import.meta.url);
+// Finds Preact for its vendored hooks. For browsers, the node rewrites that import.
+registerHooks({ resolve: (specifier, context, next) => next(specifier === 'preact' ? './preact.min.js' : specifier, context) });
 
 const address = new URL('http://127.0.0.1:7777/');
 
@@ -26,5 +26,5 @@ Object.assign(globalThis, {
   setTimeout: (/** @type {Parameters<typeof setTimeout>} */ ...timer) => startTimer(...timer).unref(),
 });
 Object.defineProperty(globalThis, 'navigator', { value: { languages: ['en'] } });
-// Node.js 18 has no such global.
-if (!globalThis.crypto) Object.assign(globalThis, { crypto: webcrypto });
+// Like a browser that blocks storage. Node.js would warn that its own has no file.
+Object.defineProperty(globalThis, 'localStorage', { value: undefined });
