@@ -17,7 +17,7 @@ FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test test-slow lint check-systems check-windows check-macos check-dependencies check-advisories check-workflows check-oldest-rust test-lan test-box figures soak fuzz test-fuzz release-check proof packages bench instructions manual reference openapi music clean
+.PHONY: help demo install test test-slow lint check-systems check-windows check-macos check-dependencies check-advisories check-workflows test-lan test-box figures soak fuzz test-fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -33,7 +33,7 @@ help:
 	@echo "make figures        measure on a quiet machine and rewrite docs/design/measurements.md; needs root"
 	@echo "make soak           the long versions of the tests; needs root"
 	@echo "make fuzz           run each fuzz target for FUZZ_SECONDS ($(FUZZ_SECONDS))"
-	@echo "make release-check  licences, the oldest Rust, the HTTP API, Home Assistant, the manual, packages, test-box, the fuzz build, Windows, macOS and ARM; skips what has passed on this commit; needs root"
+	@echo "make release-check  licences, the HTTP API, Home Assistant, the manual, packages, test-box, the fuzz build, Windows, macOS and ARM; skips what has passed on this commit; needs root"
 	@echo "make proof          figures, soak, fuzz and release-check"
 	@echo "make packages       build the .deb, .tar.gz, and .zip for Windows and Home Assistant in dist/; SYSTEMS='arm64 windows' limits the systems"
 	@echo "make bench          run the criterion benchmarks"
@@ -85,10 +85,6 @@ check-advisories:
 check-workflows:
 	@scripts/setup.sh actionlint
 	@PATH="$$PATH:$(TARGET)/actionlint/bin" actionlint .github/workflows/*.yml
-
-check-oldest-rust:
-	@scripts/setup.sh build
-	@scripts/check-oldest-rust.sh
 
 test-lan:
 	@scripts/setup.sh test-lan

@@ -37,7 +37,7 @@ fn codec(c: &mut Criterion) {
         };
         let mut encoder = Encoder::new(config).expect("encoder");
         let mut packet = [0; MAX_PACKET_BYTES];
-        let mut frames = samples.chunks_exact(FRAME_VALUES).cycle();
+        let mut frames = samples.as_chunks::<FRAME_VALUES>().0.iter().cycle();
         group.bench_function(format!("encode, complexity {complexity}"), |b| {
             b.iter(|| {
                 let frame = frames.next().expect("endless");
@@ -51,7 +51,7 @@ fn codec(c: &mut Criterion) {
     let mut encoder = Encoder::new(EncoderConfig::default()).expect("encoder");
     let mut packet = [0; MAX_PACKET_BYTES];
     let mut track = Track::new(TrackId([0; 16]));
-    for frame in samples.chunks_exact(FRAME_VALUES) {
+    for frame in samples.as_chunks::<FRAME_VALUES>().0 {
         let length = encoder.encode(frame, &mut packet).expect("packet");
         track.push(&packet[..length]).expect("room");
     }

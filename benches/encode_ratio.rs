@@ -123,7 +123,7 @@ fn encode_bare(samples: &[f32]) -> u64 {
         .expect("settings");
     let mut packet = [0; MAX_PACKET_BYTES];
     let mut made = 0;
-    for frame in samples.chunks_exact(FRAME_VALUES) {
+    for frame in samples.as_chunks::<FRAME_VALUES>().0 {
         encoder.encode_float(frame, &mut packet).expect("packet");
         made += 1;
     }

@@ -146,11 +146,16 @@ fn music() -> Vec<Vec<u8>> {
         })
         .collect();
     let mut packet = [0; MAX_PACKET_BYTES];
-    let encode = |frame: &[f32]| {
+    let mut encode = |frame: &[f32]| {
         let length = encoder.encode(frame, &mut packet).unwrap();
         packet[..length].to_vec()
     };
-    samples.chunks_exact(FRAME_VALUES).map(encode).collect()
+    samples
+        .as_chunks::<FRAME_VALUES>()
+        .0
+        .iter()
+        .map(|chunk| encode(chunk))
+        .collect()
 }
 
 criterion_group! {

@@ -45,7 +45,4 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
     ;;
 esac
 
-if has_std "$system"; then exec cargo "$command" --locked --target "$triple" "$@"; fi
-# Debian's toolchain builds the standard library from source. cargo looks for clippy in its home first, unless that is on the PATH.
-export PATH=/usr/bin:$PATH:${CARGO_HOME:-$HOME/.cargo}/bin RUSTC_BOOTSTRAP=1
-exec cargo "$command" -Z build-std --locked --target "$triple" "$@"
+exec cargo "$command" --locked --target "$triple" "$@"

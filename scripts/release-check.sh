@@ -37,7 +37,6 @@ has_packages || rm -f "$record/packages"
 
 add_step dependencies make --no-print-directory check-dependencies
 add_step workflows make --no-print-directory check-workflows
-add_step oldest-rust make --no-print-directory check-oldest-rust
 # CI runs the quick tests only in the optimised build.
 add_step quick-tests make --no-print-directory test TEST_PROFILE=dev
 add_step macos make --no-print-directory check-macos

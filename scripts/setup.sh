@@ -9,7 +9,8 @@ set -eu
 # shellcheck source=scripts/systems.sh
 . "$(dirname "$0")/systems.sh"
 
-oldest_minor=88 # rust-version of Cargo.toml is 1.88
+oldest_minor=100 # rust-version of Cargo.toml is 1.100
+oldest_node=26 # engines of scripts/page/package.json
 level=${1:-build}
 PATH=$PATH:/usr/sbin:/sbin # where Debian keeps nft and ip, and a user's PATH does not look
 case $level in
@@ -69,16 +70,10 @@ has_python_mpd() { # the library of Home Assistant; a distribution's package is 
     python3 -c 'import mpd.asyncio' 2>/dev/null || /usr/bin/python3 -c 'import mpd.asyncio' 2>/dev/null
 }
 
-look_for_std() { # look_for_std SYSTEM...: Debian has a toolchain that builds it from source, beside the user's; elsewhere rustup fetches it
+look_for_std() { # look_for_std SYSTEM...
     for system; do
-        has_std "$system" && continue
-        if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
-            { [ -x /usr/bin/cargo-clippy ] && [ -d /usr/lib/rustlib/src/rust/library ]; } ||
-                need "Rust's standard library for other systems" "rustc-web cargo-web rust-web-clippy rust-web-src" - - -
-            has "$(gnu_of windows)-dlltool" || need "dlltool, with which that is built for Windows" binutils-mingw-w64-x86-64 - - -
-            return
-        fi
-        rustup target add "$(triple_of "$system")" >&2 || stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"
+        has_std "$system" || rustup target add "$(triple_of "$system")" >&2 ||
+            stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"
     done
 }
 
@@ -121,7 +116,9 @@ look() {
     lint)
         has shellcheck || need shellcheck shellcheck ShellCheck shellcheck shellcheck
         has cppcheck || need cppcheck cppcheck cppcheck cppcheck cppcheck
-        has npm || need "Node.js with npm" npm nodejs-npm npm node
+        # The packages of distributions are often older.
+        { has npm && node -e "process.exit(parseInt(process.versions.node) < $oldest_node ? 1 : 0)"; } ||
+            stop "Node.js $oldest_node or newer is needed, with npm: install it from https://nodejs.org"
         ;;
     test) has ffmpeg || need ffmpeg ffmpeg ffmpeg-free ffmpeg ffmpeg ;;
     esac
@@ -233,7 +230,7 @@ install_mdbook() { # into the target folder, unless mdBook 0.5 is on the PATH
     books=${CARGO_TARGET_DIR:-$(dirname "$0")/../target}/mdbook
     case $(PATH=$books/bin:$PATH mdbook --version 2>/dev/null) in "mdbook v0.5."*) return ;; esac
     say "installing mdBook into $books"
-    cargo install --locked --debug --root "$books" --no-default-features --features search --version 0.5.2 mdbook >&2
+    cargo install --locked --debug --root "$books" --no-default-features --features search --version 0.5.4 mdbook >&2
 }
 
 install_checker() { # install_checker PROGRAM VERSION: into the target folder, unless it is on the PATH
@@ -261,8 +258,7 @@ look
 [ "$level" != lint ] || "$(dirname "$0")/python-env.sh" lint
 [ "$level" != release-check ] || "$(dirname "$0")/python-env.sh" home-assistant
 case $level in test-lan | test-box | figures | release-check)
-    # Later versions need a newer Rust than 1.88.
-    cargo nextest show-config version >/dev/null 2>&1 || cargo install --locked --version 0.9.114 cargo-nextest >&2 ||
+    cargo nextest show-config version >/dev/null 2>&1 || cargo install --locked cargo-nextest >&2 ||
         stop "cargo-nextest is missing or too old: install it as https://nexte.st describes" ;;
 esac
 [ "$level" != release-check ] || install_schemathesis || stop "could not install schemathesis: see the messages above"

@@ -50,6 +50,10 @@
 //! What the programs in `examples/` use keeps working from release to release. Everything else may change, including the folders in the table,
 //! which are public only for the program and its tests.
 
+// Only the benchmarks use it. Without this, Cargo reports it as unused.
+#[cfg(feature = "criterion")]
+use criterion as _;
+
 mod compat;
 pub use compat::*;
 

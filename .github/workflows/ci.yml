@@ -15,14 +15,15 @@ jobs:
     timeout-minutes: 120
     # The LAN tests create namespaces, and cannot use Ubuntu's Chromium, which is a snap.
     container:
-      # A newer clippy would bring new warnings.
-      image: rust:1.95-bookworm
+      # This is the rust-version of Cargo.toml. A newer clippy would bring new warnings.
+      image: rust:1.100-bookworm
       options: --privileged --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$PWD"
-      # Without this target, Debian's compiler would check the code for Windows, and its version moves.
-      - run: rustup target add x86_64-pc-windows-gnu
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # uv fetches the Python that `make lint` needs.
       - uses: astral-sh/setup-uv@v7
       # Caches the compiled dependencies and cargo-nextest.
@@ -40,6 +41,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+      - run: rustup default 1.100
       - uses: Swatinem/rust-cache@v2
         with:
           cache-on-failure: true
@@ -51,4 +53,5 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
+      - run: rustup default 1.100
       - run: make check-dependencies check-advisories

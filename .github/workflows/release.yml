@@ -12,14 +12,12 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     # Packages from Debian 12 also run on later systems.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$PWD"
       - name: Check that the tag matches the version in Cargo.toml
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      # Without these targets, Debian's compiler would build their packages, and its version moves.
-      - run: rustup target add x86_64-pc-windows-gnu aarch64-unknown-linux-gnu thumbv7neon-unknown-linux-gnueabihf
       - run: make packages
         env:
           MAINTAINER: ${{ vars.MAINTAINER }}

@@ -84,7 +84,7 @@ fn listen(kind: Kind, address: Ipv4Addr, plays: bool) {
             packets.push(datagram[..length].to_vec());
         }
     };
-    for batch in 0.. {
+    for batch in 0..u32::MAX {
         if kind == Kind::Bare {
             sleep(FRAME * BATCH_FRAMES);
         } else {
@@ -128,7 +128,7 @@ fn answer_heartbeat(control: &UdpSocket, own: &UdpSocket, probes: bool) {
 /// Encodes a file of 16-bit stereo samples, and multicasts one packet every 20 ms.
 fn send(kind: Kind, address: Ipv4Addr, raw: &str) {
     let mut encoder = Encoder::new(EncoderConfig::default()).unwrap();
-    let encode = |frame: &[u8]| {
+    let mut encode = |frame: &[u8]| {
         let sample = |at: usize| i16::from_le_bytes([frame[2 * at], frame[2 * at + 1]]);
         let samples: [f32; FRAME_VALUES] =
             std::array::from_fn(|at| f32::from(sample(at)) / 32_768.0);
@@ -137,7 +137,12 @@ fn send(kind: Kind, address: Ipv4Addr, raw: &str) {
         packet[..length].to_vec()
     };
     let file = std::fs::read(raw).unwrap();
-    let packets: Vec<_> = file.chunks_exact(2 * FRAME_VALUES).map(encode).collect();
+    let packets: Vec<_> = file
+        .as_chunks::<{ 2 * FRAME_VALUES }>()
+        .0
+        .iter()
+        .map(|chunk| encode(chunk))
+        .collect();
     let socket = UdpSocket::bind((address, 0)).unwrap();
     if kind == Kind::Takeover {
         let socket = socket.try_clone().unwrap();

@@ -408,8 +408,10 @@ pub(crate) mod tests {
         );
         assert_eq!((u32_at(28), u16_at(32), u16_at(34)), (192_000, 4, 16));
         bytes[44..]
-            .chunks_exact(2)
-            .map(|pair| i16::from_le_bytes([pair[0], pair[1]]))
+            .as_chunks::<2>()
+            .0
+            .iter()
+            .map(|pair| i16::from_le_bytes(*pair))
             .collect()
     }
 

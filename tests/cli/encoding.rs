@@ -31,8 +31,13 @@ pub(crate) fn bare_packets(samples: &[i16], kbps: i32, complexity: i32) -> Vec<V
         .map(|&sample| f32::from(sample) / 32_768.0)
         .collect();
     padded.resize(frames_of(samples.len() / 2) * 1_920, 0.0);
-    let packet = |block: &[f32]| encoder.encode_vec_float(block, 4_000).unwrap();
-    padded.chunks_exact(1_920).map(packet).collect()
+    let mut packet = |block: &[f32]| encoder.encode_vec_float(block, 4_000).unwrap();
+    padded
+        .as_chunks::<1_920>()
+        .0
+        .iter()
+        .map(|chunk| packet(chunk))
+        .collect()
 }
 
 #[test]

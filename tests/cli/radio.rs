@@ -146,8 +146,10 @@ fn mirror_in_another_format_takes_over_with_its_titles_through_ffmpeg() {
     let mut title = b"\x02StreamTitle='A - B &amp; C';".to_vec();
     title.resize(33, 0);
     let titled: Vec<u8> = ac3
-        .chunks_exact(2_000)
-        .flat_map(|sound| [sound, &title].concat())
+        .as_chunks::<2_000>()
+        .0
+        .iter()
+        .flat_map(|sound| [&sound[..], &title].concat())
         .collect();
     let ones = AtomicUsize::new(0);
     let server = serve(move |path, _, mut client| match path {

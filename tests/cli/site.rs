@@ -196,7 +196,7 @@ fn bass_and_treble_are_heard_in_their_own_room() {
     }
     let [flat, cut] = ["flat.wav", "cut.wav"].map(|file| {
         let samples = studio.recording(file);
-        let blocks = samples.chunks_exact(1_920);
+        let blocks = samples.as_chunks::<1_920>().0.iter();
         let mut levels = Vec::from_iter(blocks.map(|block| strength(block, 50.0)));
         levels.sort_by(f64::total_cmp);
         levels[levels.len() * 3 / 4]

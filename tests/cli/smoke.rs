@@ -243,7 +243,12 @@ fn notes(sound: &[i16]) -> Vec<u16> {
             .step_by(100)
             .find(|hz| strength(tenth, f64::from(*hz)) > 14_000.0)
     };
-    let pitches: Vec<_> = sound.chunks_exact(5 * FRAME).map(pitch).collect();
+    let pitches: Vec<_> = sound
+        .as_chunks::<{ 5 * FRAME }>()
+        .0
+        .iter()
+        .map(|chunk| pitch(chunk))
+        .collect();
     let runs = pitches.chunk_by(|one, next| one == next);
     runs.filter(|run| run.len() >= 3)
         .filter_map(|run| run[0])
@@ -262,8 +267,8 @@ fn serve_radio(mp3: Vec<u8>) -> String {
         write!(client, "ICY 200 OK\r\nicy-metaint: {METAINT}\r\n\r\n")?;
         let mut title = "\u{2}StreamTitle='Zoë - Scales';".as_bytes().to_vec();
         title.resize(1 + 2 * 16, 0);
-        for sound in mp3.chunks_exact(METAINT) {
-            client.write_all(&[sound, &title].concat())?;
+        for sound in mp3.as_chunks::<METAINT>().0.iter() {
+            client.write_all(&[&sound[..], &title].concat())?;
         }
         client.read_to_end(&mut Vec::new()).map(drop)
     });

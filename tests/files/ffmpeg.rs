@@ -89,8 +89,10 @@ pub(crate) fn heard(path: &Path, kind: &Kind) -> Result<[Vec<f32>; 2], String> {
     let bytes = try_run(&arguments)?;
     let count = layout.channels();
     let samples: Vec<f32> = bytes
-        .chunks_exact(4)
-        .map(|bytes| f32::from_le_bytes(bytes.try_into().unwrap()))
+        .as_chunks::<4>()
+        .0
+        .iter()
+        .map(|bytes| f32::from_le_bytes(*bytes))
         .collect();
     let channel = |index: usize| samples.iter().skip(index).step_by(count).copied().collect();
     let channels: Vec<Vec<f32>> = (0..count).map(channel).collect();

@@ -26,8 +26,8 @@ fn reference(path: &Path, layout: Layout) -> [Vec<f32>; 2] {
         "-i", path, "-map", "0:a:0", "-af", &filter, "-f", "f32le", "-",
     ];
     let bytes = try_run(&arguments).unwrap();
-    let values = bytes.chunks_exact(4);
-    let values = values.map(|bytes| f32::from_le_bytes(bytes.try_into().unwrap()));
+    let values = bytes.as_chunks::<4>().0.iter();
+    let values = values.map(|bytes| f32::from_le_bytes(*bytes));
     measure::sides(&values.collect::<Vec<f32>>())
 }
 

@@ -98,7 +98,7 @@ impl FormerSongs {
     /// Serialises the songs for sending or storing.
     pub fn to_bytes(&self) -> Vec<u8> {
         // Writing numbers and strings to a vector cannot fail.
-        postcard::to_io(&self.songs, Vec::new()).unwrap_or_default()
+        postcard::to_vec(&self.songs).unwrap_or_default()
     }
 
     /// The song that had this id.

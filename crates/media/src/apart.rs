@@ -71,13 +71,18 @@ pub fn summary(windows: &[Option<Apart>]) -> Option<[f64; 3]> {
 }
 
 fn differences(sound: &[f32]) -> Vec<f32> {
-    sound.windows(2).map(|pair| pair[1] - pair[0]).collect()
+    sound
+        .array_windows()
+        .map(|[before, after]| after - before)
+        .collect()
 }
 
 /// Decimates by summing neighbouring samples, a low-pass filter that is good enough for the coarse search.
 fn decimated(sound: &[f32]) -> Vec<f32> {
     sound
-        .chunks_exact(DECIMATION)
+        .as_chunks::<DECIMATION>()
+        .0
+        .iter()
         .map(|group| group.iter().sum())
         .collect()
 }

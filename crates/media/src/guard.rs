@@ -3,11 +3,6 @@
 //! symphonia is careful but large, and its input is untrusted. A panic inside a guarded call becomes an error and is not printed, because
 //! its text would add nothing to the warning about the file. Memory stays sound, as symphonia has almost no unsafe code, but the value that
 //! was being worked on may be unusable afterwards.
-#![allow(
-    clippy::missing_const_for_thread_local,
-    reason = "it is const; clippy 1.96 does not see that where thread-locals are emulated, as with MinGW"
-)]
-
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
 use std::sync::Once;

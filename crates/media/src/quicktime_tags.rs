@@ -143,7 +143,7 @@ fn caf_texts(file: &mut (impl Read + Seek)) -> Option<Vec<(Field, String)>> {
 /// Parses alternating keys and values, each terminated by a zero byte.
 fn pairs(texts: &[u8]) -> Vec<(Field, String)> {
     let words: Vec<&[u8]> = texts.split(|byte| *byte == 0).collect();
-    let pairs = words.chunks_exact(2).filter_map(|pair| {
+    let pairs = words.as_chunks::<2>().0.iter().filter_map(|pair| {
         let field = match pair[0] {
             b"title" => Field::Title,
             b"artist" => Field::Artist,

@@ -155,7 +155,7 @@ impl Resampler {
 pub(super) fn interleave(left: &[f32], right: &[f32], out: &mut Vec<f32>) {
     let start = out.len();
     out.resize(start + 2 * left.len(), 0.0);
-    let pairs = out[start..].chunks_exact_mut(2);
+    let pairs = out[start..].as_chunks_mut::<2>().0.iter_mut();
     for (pair, (l, r)) in pairs.zip(left.iter().zip(right)) {
         pair[0] = bounded(*l);
         pair[1] = bounded(*r);

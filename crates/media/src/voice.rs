@@ -110,7 +110,7 @@ impl VoiceEncoder {
 
     fn encode(&mut self, values: usize) -> Result<Vec<Vec<u8>>, OpusError> {
         let mut packet = [0; MAX_PACKET_BYTES];
-        let frames = self.samples[..values].chunks_exact(FRAME_VALUES);
+        let frames = self.samples[..values].as_chunks::<FRAME_VALUES>().0.iter();
         let packets = frames
             .map(|frame| {
                 self.encoder

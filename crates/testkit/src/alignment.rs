@@ -119,7 +119,9 @@ fn likeness(a: &[f32], b: &[f32]) -> f64 {
 
 fn average(sound: &[f32]) -> Vec<f32> {
     sound
-        .chunks_exact(COARSE)
+        .as_chunks::<COARSE>()
+        .0
+        .iter()
         .map(|chunk| chunk.iter().sum::<f32>() / COARSE as f32)
         .collect()
 }

@@ -53,10 +53,10 @@ fn is_on_disk(folder: &Path) -> bool {
     folder.is_dir()
 }
 
-/// `target/debug` or its equivalent. Test executables are in its subfolder `deps`.
+/// `target/debug` or its equivalent. Test executables are in its subfolder `build/PACKAGE/HASH/out`.
 fn profile_folder() -> PathBuf {
     let executable = std::env::current_exe().unwrap();
-    executable.ancestors().nth(2).unwrap().into()
+    executable.ancestors().nth(5).unwrap().into()
 }
 
 /// Panics unless `program` is on the `PATH`, naming the Debian package that provides it.

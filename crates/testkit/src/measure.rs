@@ -138,7 +138,7 @@ pub fn pitch_error_ppm(sound: &[f32], frequency_hz: f64) -> f64 {
     const WINDOW: usize = 12_000;
     let mut points = Vec::new();
     let mut unwrapped = 0.0;
-    for (index, window) in sound.chunks_exact(WINDOW).enumerate() {
+    for (index, window) in sound.as_chunks::<WINDOW>().0.iter().enumerate() {
         let expected = TAU * frequency_hz * (index * WINDOW) as f64 / 48_000.0;
         let error = tone(window, frequency_hz).1 - expected;
         // Unwrap to the value nearest the previous one. Between two windows the phase moves by far less than half a turn.

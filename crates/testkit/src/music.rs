@@ -170,8 +170,10 @@ pub fn decoded_by_ffmpeg(path: &Path, channels: usize) -> Vec<Vec<f32>> {
     let output = crate::run(command.args(["-f", "f32le", "-ar", "48000", "-"]));
     let samples: Vec<f32> = output
         .stdout
-        .chunks_exact(4)
-        .map(|bytes| f32::from_le_bytes(bytes.try_into().unwrap()))
+        .as_chunks::<4>()
+        .0
+        .iter()
+        .map(|bytes| f32::from_le_bytes(*bytes))
         .collect();
     let channel = |side: usize| samples[side..].iter().step_by(channels).copied().collect();
     (0..channels).map(channel).collect()

@@ -31,7 +31,7 @@ pub fn encode(music: &Music) -> Vec<Vec<u8>> {
     let packets = encode_samples(&crate::sound::raw_samples(&file[44..]));
     // Renamed into place, so that a concurrent test never reads half a file.
     let partial = path.with_extension(seed::fresh().to_string());
-    fs::write(&partial, postcard::to_stdvec(&packets).unwrap()).unwrap();
+    fs::write(&partial, postcard::to_vec(&packets).unwrap()).unwrap();
     fs::rename(partial, path).unwrap();
     packets
 }
@@ -44,8 +44,8 @@ fn encode_samples(stereo: &[i16]) -> Vec<Vec<u8>> {
     encoder.set_prediction_disabled(true).unwrap();
     let mut samples: Vec<f32> = stereo.iter().map(|s| f32::from(*s) / 32_768.0).collect();
     samples.resize(frames_of(stereo.len() / 2) * 1920, 0.0);
-    let encode = |frame| encoder.encode_vec_float(frame, 1_275).unwrap();
-    samples.chunks_exact(1920).map(encode).collect()
+    let encode = |frame: &[f32; 1920]| encoder.encode_vec_float(frame, 1_275).unwrap();
+    samples.as_chunks::<1920>().0.iter().map(encode).collect()
 }
 
 /// Decodes `frames` in the given order.

@@ -103,8 +103,8 @@ pub fn parse_wav(bytes: &[u8]) -> Result<Vec<i16>, String> {
                     return Err(format!("data of {size} bytes at {at} in {}", bytes.len()));
                 }
                 // The two sizes are written separately, so the RIFF size may lag behind by the block just written.
-                let samples = bytes[at..at + size].chunks_exact(2);
-                return Ok(samples.map(|s| i16::from_le_bytes([s[0], s[1]])).collect());
+                let samples = bytes[at..at + size].as_chunks::<2>().0.iter();
+                return Ok(samples.map(|bytes| i16::from_le_bytes(*bytes)).collect());
             }
             _ => {}
         }
@@ -115,8 +115,10 @@ pub fn parse_wav(bytes: &[u8]) -> Result<Vec<i16>, String> {
 /// The samples of raw s16le sound.
 pub fn raw_samples(bytes: &[u8]) -> Vec<i16> {
     bytes
-        .chunks_exact(2)
-        .map(|s| i16::from_le_bytes([s[0], s[1]]))
+        .as_chunks::<2>()
+        .0
+        .iter()
+        .map(|bytes| i16::from_le_bytes(*bytes))
         .collect()
 }
 
@@ -131,7 +133,7 @@ pub fn blocks(samples: &[i16]) -> usize {
 pub fn strength(samples: &[i16], hz: f64) -> f64 {
     let step = hz / 48_000.0 * std::f64::consts::TAU;
     let (mut re, mut im) = (0.0, 0.0);
-    for (i, frame) in samples.chunks_exact(2).enumerate() {
+    for (i, frame) in samples.as_chunks::<2>().0.iter().enumerate() {
         re += f64::from(frame[0]) * (step * i as f64).cos();
         im += f64::from(frame[0]) * (step * i as f64).sin();
     }

@@ -301,7 +301,9 @@ impl Recorder {
         let value = |bytes: &[u8]| f32::from_le_bytes(bytes.try_into().unwrap());
         [0, 4].map(|at| {
             bytes
-                .chunks_exact(8)
+                .as_chunks::<8>()
+                .0
+                .iter()
                 .map(|frame| value(&frame[at..at + 4]))
                 .collect()
         })

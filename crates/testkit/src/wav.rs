@@ -50,13 +50,17 @@ pub fn read_blocks(path: &Path) -> Vec<Block> {
         path.display()
     );
     assert_eq!(data.len() % 3840, 0, "whole blocks in {}", path.display());
-    data.chunks_exact(3840).map(block).collect()
+    data.as_chunks::<3840>()
+        .0
+        .iter()
+        .map(|chunk| block(chunk))
+        .collect()
 }
 
 fn block(bytes: &[u8]) -> Block {
     let mut block = [0; 1920];
-    for (sample, pair) in block.iter_mut().zip(bytes.chunks_exact(2)) {
-        *sample = i16::from_le_bytes([pair[0], pair[1]]);
+    for (sample, pair) in block.iter_mut().zip(bytes.as_chunks::<2>().0) {
+        *sample = i16::from_le_bytes(*pair);
     }
     block
 }

@@ -22,7 +22,7 @@ fn encoded(music: &music::Music) -> Vec<Packet> {
     };
     let samples: Vec<f32> = (0..music.len()).flat_map(stereo).collect();
     let mut packets = Vec::new();
-    for (index, chunk) in samples.chunks_exact(1920).enumerate() {
+    for (index, chunk) in samples.as_chunks::<1920>().0.iter().enumerate() {
         let mut payload = vec![0x90, 96];
         payload.extend((65_530_u16.wrapping_add(index as u16)).to_be_bytes());
         payload.extend((960 * index as u32).to_be_bytes());
@@ -50,13 +50,8 @@ fn reference_decoding_matches_the_music_delayed_by_312_samples() {
     let frames: Vec<_> = encoded(&music).iter().map(Frame::read).collect();
     reference::assert_one_run(&frames);
     let blocks = reference::decode(&frames);
-    for side in 0..2 {
-        let likeness = measure::likeness(
-            &music.channels[side],
-            &wav::channel(&blocks, side),
-            2000,
-            false,
-        );
+    for (side, source) in music.channels.iter().enumerate() {
+        let likeness = measure::likeness(source, &wav::channel(&blocks, side), 2000, false);
         assert!(likeness.snr_db > 14.0, "{likeness:?}");
         assert_eq!(likeness.delay.round() as i64, 312, "{likeness:?}");
     }

@@ -119,7 +119,7 @@ fn ramp(block: &mut [f32], from: f32, to: f32) {
 /// Multiplies stereo samples by a gain that moves linearly from one value to another.
 pub fn linear_ramp(samples: &mut [f32], [from, to]: [f32; 2]) {
     let step = (to - from) / (samples.len() / 2).max(1) as f32;
-    for (k, pair) in samples.chunks_exact_mut(2).enumerate() {
+    for (k, pair) in samples.as_chunks_mut::<2>().0.iter_mut().enumerate() {
         for value in pair {
             *value *= from + step * k as f32;
         }

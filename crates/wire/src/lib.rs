@@ -96,13 +96,9 @@ pub fn at_port(mut addr: SocketAddr, port: u16) -> SocketAddr {
     addr
 }
 
-/// The longest prefix of `text` that has at most `limit` bytes and ends at a character boundary. `str::floor_char_boundary` would do this,
-/// but is newer than the oldest supported compiler.
+/// The longest prefix of `text` that has at most `limit` bytes and ends at a character boundary.
 pub fn clip(text: &str, limit: usize) -> &str {
-    let fits = (0..=text.len().min(limit))
-        .rev()
-        .find(|&at| text.is_char_boundary(at));
-    &text[..fits.unwrap_or(0)]
+    &text[..text.floor_char_boundary(limit)]
 }
 
 /// Deserialises a field at the end of a stored record, which an older release did not write.

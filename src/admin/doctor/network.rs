@@ -323,7 +323,9 @@ impl Other<'_> {
             .values()
             .map(|time| time.as_secs_f64() * 1e3)
             .collect();
-        let steps = times.windows(2).map(|pair| (pair[1] - pair[0]).abs());
+        let steps = times
+            .array_windows()
+            .map(|[before, after]| (after - before).abs());
         let jitter = steps.fold(0.0, |sum, step| sum + step) / (times.len().max(2) - 1) as f64;
         times.sort_by(f64::total_cmp);
         let [median, slow] =

@@ -121,7 +121,9 @@ pub fn cached(phrases: &Phrases) -> Result<Keyring, KeyError> {
         let known = before
             .as_chunks()
             .0
-            .chunks_exact(2)
+            .as_chunks::<2>()
+            .0
+            .iter()
             .find(|entry| check(&entry[0]) == entry[1]);
         let secret = known.map_or_else(|| stretch(phrase), |entry| Ok(entry[0]))?;
         after.extend([secret, check(&secret)].as_flattened());

@@ -30,7 +30,7 @@ const MAX_JOBS: usize = 16;
 /// A disk that takes this long for one job counts as hung.
 pub(crate) const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// A kind of error is reported again only after it has not occurred for this long.
-const QUIET_FOR: Duration = Duration::from_secs(24 * 3_600);
+const QUIET_FOR: Duration = Duration::from_hours(24);
 /// The disk counts as failing for this long after an error. A write that has failed is retried sooner.
 const FAILING_FOR: Duration = Duration::from_secs(35);
 

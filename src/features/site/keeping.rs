@@ -13,7 +13,7 @@ use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 
 /// How long the list of problems names the backup of a site that was given up.
-const BACKUP_LISTED_FOR: Duration = Duration::from_secs(24 * 3_600);
+const BACKUP_LISTED_FOR: Duration = Duration::from_hours(24);
 
 /// Where a node can store its site.
 pub(crate) struct SiteDisk {

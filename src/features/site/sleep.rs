@@ -12,10 +12,10 @@ use lanradio_wire::time::Instant;
 /// How long the room takes to fade out once its timer has ended. After a shorter timer, it takes as long as that.
 const FADE_OUT: Duration = Duration::from_secs(30);
 /// Music that returns within this time after it was lost is a recovery, as after a power cut, and nobody has started it.
-const RECOVERS_WITHIN: Duration = Duration::from_secs(5 * 60);
+const RECOVERS_WITHIN: Duration = Duration::from_mins(5);
 
 /// A pause that ends within this time was made for the rooms that are awake, if there are any.
-const SHORT_PAUSE: Duration = Duration::from_secs(60 * 60);
+const SHORT_PAUSE: Duration = Duration::from_mins(60);
 
 /// What the room's station is doing.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -21,7 +21,7 @@ const DISCOVERY_TIME: Duration = Duration::from_millis(1_500);
 /// crash.
 const LEAVE_WITHIN: Duration = Duration::from_millis(550);
 /// An unnamed station that ends this soon was only an announcement or a song, and not the building's own music.
-const INTERRUPTION: Duration = Duration::from_secs(15 * 60);
+const INTERRUPTION: Duration = Duration::from_mins(15);
 /// A room that is off waits on a group of this name, which no station can have.
 const NO_STATION: &str = "\0off";
 

@@ -306,7 +306,13 @@ impl DeviceFeed {
 
     fn save_tail(&mut self, block: &[f32; FRAME_VALUES]) {
         let last = block.rchunks_exact(2);
-        for (kept, pair) in self.reversed_tail.chunks_exact_mut(2).zip(last) {
+        for (kept, pair) in self
+            .reversed_tail
+            .as_chunks_mut::<2>()
+            .0
+            .iter_mut()
+            .zip(last)
+        {
             kept.copy_from_slice(pair);
         }
     }
@@ -563,7 +569,7 @@ mod tests {
             let play = |device: &mut Device, blocks: std::ops::Range<usize>| {
                 for n in blocks {
                     let mut block = [0.0; FRAME_VALUES];
-                    for (k, pair) in block.chunks_exact_mut(2).enumerate() {
+                    for (k, pair) in block.as_chunks_mut::<2>().0.iter_mut().enumerate() {
                         pair.fill(tone(960 * n + k));
                     }
                     device.write_block(&mut block, 0);

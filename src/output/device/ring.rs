@@ -120,7 +120,7 @@ impl Shared {
         let lower = |queued: usize| Some(queued.saturating_sub(wanted));
         let (Ok(before) | Err(before)) =
             self.queued
-                .fetch_update(Ordering::AcqRel, Ordering::Acquire, lower);
+                .try_update(Ordering::AcqRel, Ordering::Acquire, lower);
         before.min(wanted)
     }
 

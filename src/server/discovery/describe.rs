@@ -128,8 +128,8 @@ mod tests {
             (beat(2, 300, Some(200)), false),
             (beat(u32::MAX, 1 << 38, Some(1 << 38)), true),
         ];
-        for pair in station.windows(2) {
-            let [before, after] = [&pair[0], &pair[1]].map(|(beat, _)| version_of(beat));
+        for pair in station.array_windows() {
+            let [before, after] = pair.each_ref().map(|(beat, _)| version_of(beat));
             assert_eq!(after > before, pair[1].1, "{:?}", pair[1].0);
             assert!(after >= before && after < 1 << 63);
         }

@@ -34,7 +34,7 @@ impl RateLimiter {
         let after = |busy_until: u64| Some(busy_until.max(now.as_micros()) + duration_us);
         let before = self
             .busy_until
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, after);
         let before = before.unwrap_or_else(|before| before);
         Duration::from_micros(before.saturating_sub(now.as_micros()))
     }

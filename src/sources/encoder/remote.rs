@@ -147,7 +147,7 @@ impl Session {
         let mut keeper = host.another();
         let keep = move || {
             let mut notify = |order| {
-                let body = postcard::to_stdvec(&Request { number: 0, order });
+                let body = postcard::to_vec(&Request { number: 0, order });
                 keeper.notify(id, body.unwrap_or_default());
             };
             while closed.recv_timeout(KEEP_EVERY) == Err(RecvTimeoutError::Timeout) {
@@ -167,7 +167,7 @@ impl Session {
     fn request(&mut self, order: Order) -> io::Result<Response> {
         self.requests += 1;
         let number = self.requests;
-        let body = postcard::to_stdvec(&Request { number, order }).map_err(io::Error::other)?;
+        let body = postcard::to_vec(&Request { number, order }).map_err(io::Error::other)?;
         postcard::from_bytes(&self.host.request(self.id, &body)?).map_err(io::Error::other)
     }
 

@@ -44,7 +44,7 @@ const SHRUNK_PIXELS: u32 = 900;
 /// Audio needs less than a tenth of this, but ffmpeg also decodes the first picture of a film.
 const MEMORY_BYTES: u64 = 512 << 20;
 /// Enough to decode many hours on a small computer.
-const UPLOAD_CPU: Duration = Duration::from_secs(30 * 60);
+const UPLOAD_CPU: Duration = Duration::from_mins(30);
 /// Enough to load ffmpeg from a slow SD card on a busy computer.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// A live playlist gains a segment every few seconds, or at worst every 30.

@@ -19,7 +19,7 @@ pub enum InputChannel {
 impl InputChannel {
     /// Applies the choice to interleaved stereo samples.
     pub(crate) fn apply(self, samples: &mut [f32]) {
-        for pair in samples.chunks_exact_mut(2) {
+        for pair in samples.as_chunks_mut::<2>().0 {
             let sample = match self {
                 InputChannel::Stereo => return,
                 InputChannel::Left => pair[0],

@@ -65,9 +65,23 @@ impl Proxies {
         Ok(Some(Proxy {
             variable,
             address,
-            tunnel: ureq::Proxy::new(&escaped).map_err(|_| RadioError::BadProxy(variable))?,
+            tunnel: tunnel_through(&escaped).map_err(|_| RadioError::BadProxy(variable))?,
         }))
     }
+}
+
+/// The proxy at `address`, set to open a tunnel even to an `http` address, because TLS is added afterwards. Only ureq's builder can set that.
+fn tunnel_through(address: &str) -> Result<ureq::Proxy, ureq::Error> {
+    let parsed = ureq::Proxy::new(address)?;
+    let mut proxy = ureq::Proxy::builder(parsed.protocol())
+        .host(parsed.host())
+        .port(parsed.port())
+        .force_tunnel(true);
+    if let Some(username) = parsed.username() {
+        let password = parsed.password().unwrap_or_default();
+        proxy = proxy.username(username).password(password);
+    }
+    proxy.build()
 }
 
 /// True if an entry of `no_proxy` covers the address: `*`, a domain with its subdomains, an IP address or a network, or `host:port`.

@@ -1,7 +1,7 @@
 //! A byte stream to a server or a proxy, with a timeout on each read.
 //!
 //! ureq's connectors do the name lookup, TCP, TLS and the tunnels (CONNECT and SOCKS). Its HTTP layer is not used: it rejects the
-//! responses of many radio servers, and it asks a proxy for a tunnel even for plain HTTP.
+//! responses of many radio servers.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -59,9 +59,17 @@ impl Socket {
             None if needs_lookup => (address.server(), resolve(address)?),
             None => (address.server(), Vec::new()),
         };
+        #[expect(
+            deprecated,
+            reason = "ring lacks post-quantum key exchange, but AWS-LC would have to be cross-compiled"
+        )]
+        let provider = rustls::crypto::ring::default_provider();
+        let tls = TlsConfig::builder()
+            .root_certs(ROOTS.clone())
+            .unversioned_rustls_crypto_provider(provider.into());
         let config = Config::builder()
             .user_agent(USER_AGENT)
-            .tls_config(TlsConfig::builder().root_certs(ROOTS.clone()).build())
+            .tls_config(tls.build())
             .proxy(tunnel)
             .build();
         let resolver = DefaultResolver::default();

@@ -18,7 +18,12 @@ fn room(studio: &Studio, name: &str, flags: &str) -> Process {
 fn heard(studio: &Studio, name: &str) -> Vec<[f64; 2]> {
     let samples = studio.recording(&format!("{name}.wav"));
     let levels = |block: &[i16]| [MUSIC_HZ, ALARM_HZ].map(|hz| strength(block, hz) / 32_768.0);
-    samples.chunks_exact(1_920).map(levels).collect()
+    samples
+        .as_chunks::<1_920>()
+        .0
+        .iter()
+        .map(|chunk| levels(chunk))
+        .collect()
 }
 
 /// The length in blocks and the median amplitude of each repeat.

@@ -160,7 +160,7 @@ impl Recorder {
         let curve = Curve::under(&settled.copied().collect::<Vec<_>>(), STRETCH);
         let value = |bytes: &[u8]| f32::from(i16::from_le_bytes([bytes[0], bytes[1]])) / 32_768.0;
         let channel = |channel: usize| -> Vec<f32> {
-            let frames = tape.bytes.chunks_exact(FRAME);
+            let frames = tape.bytes.as_chunks::<FRAME>().0.iter();
             frames.map(|frame| value(&frame[2 * channel..])).collect()
         };
         Recording {

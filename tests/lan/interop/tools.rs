@@ -58,7 +58,7 @@ pub(crate) fn await_sound(path: &Path, seconds: u64) {
 pub(crate) fn raw_stereo(path: &Path) -> Vec<Vec<f32>> {
     let bytes = fs::read(path).unwrap();
     let side = |side: usize| {
-        let frames = bytes.chunks_exact(4);
+        let frames = bytes.as_chunks::<4>().0.iter();
         let sample =
             |frame: &[u8]| f32::from(i16::from_le_bytes([frame[2 * side], frame[2 * side + 1]]));
         frames.map(|frame| sample(frame) / 32_768.0).collect()

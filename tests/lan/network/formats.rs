@@ -207,7 +207,7 @@ fn every_second_is_played_once_and_in_order() {
     music.save(&lan.dir.join("numbers.wav"), &[]);
     let played = play(&lan, &["send", BUFFER, &lan.path("numbers.wav")]);
     assert_eq!(played.frames.len(), reference::frames_of(SECONDS * 48_000));
-    for side in 0..2 {
+    for (side, source) in music.channels.iter().enumerate() {
         // Skip the codec's delay of 312 samples, so that the seconds line up with the source.
         let sound = &wav::channel(&played.expected, side)[312..];
         for second in 0..SECONDS {
@@ -215,7 +215,7 @@ fn every_second_is_played_once_and_in_order() {
             let chirp = second * 48_000..second * 48_000 + music::BITS_AT;
             let place = measure::find(
                 sound,
-                &music.channels[side][chirp.clone()],
+                &source[chirp.clone()],
                 chirp.start as isize - 2_000,
                 chirp.start as isize + 2_000,
             );

@@ -138,7 +138,12 @@ impl Room {
         let bytes = fs::read(&self.recording).unwrap_or_default();
         let data = bytes.windows(4).position(|word| word == b"data");
         let samples = raw_samples(data.and_then(|at| bytes.get(at + 8..)).unwrap_or_default());
-        let seconds: Vec<_> = samples.chunks_exact(2 * WINDOW).map(second_in).collect();
+        let seconds: Vec<_> = samples
+            .as_chunks::<{ 2 * WINDOW }>()
+            .0
+            .iter()
+            .map(|chunk| second_in(chunk))
+            .collect();
         // A single window may hold the ends of two pitches.
         let steady = seconds.windows(2).filter(|pair| pair[0] == pair[1]);
         let mut heard: Vec<_> = steady.filter_map(|pair| pair[0]).collect();

@@ -58,7 +58,9 @@ impl Desk {
         let bytes = parec.stdout();
         [0, 4, 8].map(|at| {
             bytes
-                .chunks_exact(12)
+                .as_chunks::<12>()
+                .0
+                .iter()
                 .map(|frame| f32::from_le_bytes(*frame[at..].first_chunk().unwrap()))
                 .collect()
         })

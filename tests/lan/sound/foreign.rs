@@ -20,7 +20,7 @@ pub(super) fn send(studio: &Studio, seconds: usize) {
     let mut encoder = Encoder::new(EncoderConfig::default()).unwrap();
     let mut payload = [0; MAX_PACKET_BYTES];
     let began = Instant::now();
-    for (number, frame) in samples.chunks_exact(FRAME_VALUES).enumerate() {
+    for (number, frame) in samples.as_chunks::<FRAME_VALUES>().0.iter().enumerate() {
         let number = number as u32;
         let length = encoder.encode(frame, &mut payload).unwrap();
         let mut packet = vec![0x80, 96];

@@ -47,7 +47,7 @@ fn rooms_play_their_own_music_on_their_own_channels_also_after_a_restart() {
     await_gains(&recorder, [1.0, 1.0, 0.5, 0.5]);
 
     let samples = raw_samples(&recorder.stdout());
-    let mut frames = samples.chunks_exact(CHANNELS);
+    let mut frames = samples.as_chunks::<CHANNELS>().0.iter();
     assert!(
         frames.all(|frame| frame[4..] == [0, 0]),
         "the unused pair has sounded"
@@ -113,7 +113,11 @@ fn await_gains(recorder: &Process, gains: [f64; 4]) {
     let mut in_a_row = 0;
     wait_until(&format!("the gains {gains:?}"), || {
         recorder.wait_stdout_bytes(next + WINDOW_BYTES);
-        for window in recorder.stdout()[next..].chunks_exact(WINDOW_BYTES) {
+        for window in recorder.stdout()[next..]
+            .as_chunks::<WINDOW_BYTES>()
+            .0
+            .iter()
+        {
             in_a_row = if is_right(window) { in_a_row + 1 } else { 0 };
             next += WINDOW_BYTES;
         }
@@ -123,7 +127,7 @@ fn await_gains(recorder: &Process, gains: [f64; 4]) {
 
 /// The gain of each pitch in one channel of the card's samples.
 fn gains_in(samples: &[i16], channel: usize) -> [f64; 4] {
-    let frames = samples.chunks_exact(CHANNELS);
+    let frames = samples.as_chunks::<CHANNELS>().0.iter();
     let as_left = Vec::from_iter(frames.flat_map(|frame| [frame[channel], 0]));
     PITCHES_HZ.map(|hz| strength(&as_left, hz) / AMPLITUDE)
 }

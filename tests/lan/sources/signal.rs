@@ -59,7 +59,12 @@ pub(crate) fn positions(sound: &[i16]) -> Vec<f64> {
             _ => -1.0,
         }
     };
-    sound.chunks_exact(SECOND / 10).map(position).collect()
+    sound
+        .as_chunks::<{ SECOND / 10 }>()
+        .0
+        .iter()
+        .map(|chunk| position(chunk))
+        .collect()
 }
 
 /// The start and end positions of each stretch in which the music plays without a gap or a jump.
@@ -89,7 +94,9 @@ pub(crate) fn is_silent(sound: &[i16]) -> bool {
 /// The level of the tone at `hz` in each frame.
 pub(crate) fn levels(sound: &[i16], hz: f64) -> Vec<f64> {
     sound
-        .chunks_exact(FRAME)
+        .as_chunks::<FRAME>()
+        .0
+        .iter()
         .map(|frame| strength(frame, hz))
         .collect()
 }

@@ -29,8 +29,10 @@ fn blocks_with(lan: &Lan, name: &str, hz: f64) -> usize {
     let bytes = fs::read(lan.wav(name)).unwrap_or_default();
     let data = bytes.windows(4).position(|word| word == b"data");
     let samples = raw_samples(data.and_then(|at| bytes.get(at + 8..)).unwrap_or_default());
-    let blocks = samples.chunks_exact(1_920);
-    blocks.filter(|block| strength(block, hz) > 2_000.0).count()
+    let blocks = samples.as_chunks::<1_920>().0.iter();
+    blocks
+        .filter(|block| strength(*block, hz) > 2_000.0)
+        .count()
 }
 
 /// Waits until a room has played the message twice more.

@@ -78,10 +78,10 @@ impl Log {
 
     fn silent_frames(&self, span_ns: Range<i64>) -> usize {
         let written = &self.bytes[self.position(span_ns.start)..self.position(span_ns.end)];
-        let frames = written.chunks_exact(FRAME_BYTES);
+        let frames = written.as_chunks::<FRAME_BYTES>().0.iter();
         let expected = ((span_ns.end - span_ns.start) / FRAME_NS) as usize;
         let unwritten = expected.saturating_sub(frames.len() + BATCH_FRAMES);
-        unwritten + frames.filter(|frame| is_silent(frame)).count()
+        unwritten + frames.filter(|frame| is_silent(*frame)).count()
     }
 
     fn lead_ms(&self, other: &Log, at_ns: i64) -> Option<f64> {

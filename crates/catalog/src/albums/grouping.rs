@@ -84,8 +84,8 @@ fn separate_discs(tracks: &mut [Track]) -> bool {
     tracks.sort_by_key(|track| (track.disc, track.number == 0, track.song));
     let goes_back = |a: &Track, b: &Track| a.disc == b.disc && (1..=a.number).contains(&b.number);
     if tracks
-        .windows(2)
-        .any(|pair| goes_back(&pair[0], &pair[1]) && pair[1].number > 1)
+        .array_windows()
+        .any(|[before, after]| goes_back(before, after) && after.number > 1)
     {
         return false;
     }

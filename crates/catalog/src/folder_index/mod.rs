@@ -303,7 +303,8 @@ impl Table {
             &self.rows,
         );
         // Writing numbers and strings to a vector cannot fail.
-        postcard::to_io(&fields, bytes).unwrap_or_default()
+        _ = postcard::to_extend(&fields, &mut bytes);
+        bytes
     }
 
     /// Checks everything that the rest of the crate relies on.

@@ -212,7 +212,7 @@ fn put<T: Serialize + Default + PartialEq>(sections: &mut Sections, number: u16,
 
 fn bytes_of(value: &impl Serialize) -> Vec<u8> {
     // Writing numbers and strings to a vector cannot fail.
-    postcard::to_io(value, Vec::new()).unwrap_or_default()
+    postcard::to_vec(value).unwrap_or_default()
 }
 
 /// Bytes as text without control characters.

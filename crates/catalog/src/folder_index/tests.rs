@@ -183,7 +183,11 @@ fn through_legacy_table(bytes: &[u8]) -> Vec<u8> {
     );
     let ends = [&[0], &texts[4].1[..]].concat();
     assert!(ends.len() == rows.len() + 1 && ends.windows(2).all(|two| two[1] - two[0] <= 3 * 4096));
-    postcard::to_io(&table, b"lanradio volume 1\n".to_vec()).unwrap()
+    [
+        &b"lanradio volume 1\n"[..],
+        &postcard::to_vec(&table).unwrap(),
+    ]
+    .concat()
 }
 
 #[test]
@@ -202,7 +206,11 @@ fn folder_index_without_a_supplement_keeps_its_digest_and_has_no_further_facts()
     let one = |text: &str| (text.to_owned(), vec![text.len() as u32]);
     let row = (5, 0, [0; 8], [0, 3], [false; 2]);
     let table: Legacy = (7, ["f", "", "a.mp3", "A", "%FF"].map(one), vec![row]);
-    let bytes = postcard::to_io(&table, b"lanradio volume 1\n".to_vec()).unwrap();
+    let bytes = [
+        &b"lanradio volume 1\n"[..],
+        &postcard::to_vec(&table).unwrap(),
+    ]
+    .concat();
     let folder_index = FolderIndex::from_bytes(&bytes).unwrap();
     assert_eq!(folder_index.digest(), crate::ids::hash(&bytes));
     let expected = Record {

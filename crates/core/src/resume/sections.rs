@@ -19,7 +19,7 @@ pub(super) fn push(file: &mut Vec<u8>, content: &[u8]) {
 
 /// Appends a section that holds a value in postcard.
 pub(super) fn push_value(file: &mut Vec<u8>, value: &impl Serialize) {
-    push(file, &postcard::to_stdvec(value).unwrap_or_default());
+    push(file, &postcard::to_vec(value).unwrap_or_default());
 }
 
 /// Takes the next section off `file`. None if it is incomplete or damaged.

@@ -333,7 +333,7 @@ fn is_forgetful(key: &Key) -> bool {
 
 /// A hash that is the same on every node.
 pub fn hash(value: &impl Serialize) -> u64 {
-    let hash = blake3::hash(&postcard::to_stdvec(value).unwrap_or_default());
+    let hash = blake3::hash(&postcard::to_vec(value).unwrap_or_default());
     u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 

@@ -10,8 +10,9 @@ const CHECKSUM_BYTES: usize = 8;
 
 /// Encodes a value as one record, including the zero at its end.
 pub fn frame(value: &(impl Serialize + ?Sized)) -> Vec<u8> {
-    let body = postcard::to_stdvec(value).unwrap_or_default();
-    postcard::to_stdvec_cobs(&(checksum(&body), body)).unwrap_or_default()
+    let body = postcard::to_vec(value).unwrap_or_default();
+    let record = postcard::to_vec(&(checksum(&body), body)).unwrap_or_default();
+    [cobs::encode_vec(&record), vec![0]].concat()
 }
 
 /// The records of a file in order, with `None` for each one that is broken.
@@ -22,7 +23,7 @@ pub fn records<T: DeserializeOwned>(file: &[u8]) -> impl Iterator<Item = Option<
 
 fn parse<T: DeserializeOwned>(frame: &[u8]) -> Option<T> {
     let (sum, body): ([u8; CHECKSUM_BYTES], Vec<u8>) =
-        postcard::from_bytes_cobs(&mut frame.to_vec()).ok()?;
+        postcard::from_bytes(&cobs::decode_vec(frame).ok()?).ok()?;
     (sum == checksum(&body)).then(|| postcard::from_bytes(&body).ok())?
 }
 

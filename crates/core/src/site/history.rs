@@ -139,7 +139,7 @@ impl Change {
         let latest = ids(document).max().map_or(0, |id| (id.0 >> 32) as u32);
         let id =
             ChangeId(u64::from(latest.saturating_add(1)) << 32 | u64::from(hash(&command) as u32));
-        let text = BASE64_STANDARD.encode(postcard::to_stdvec(self).unwrap_or_default());
+        let text = BASE64_STANDARD.encode(postcard::to_vec(self).unwrap_or_default());
         (
             id,
             long_text::write(document, HISTORY, &id.to_string(), &text),

@@ -298,7 +298,7 @@ impl Site {
         let needs_backup = !own.is_blank() || self.document.fields().any(is_lost);
         let mut brought = Document::default();
         for (key, field) in self.document.fields() {
-            let kept = Some(field).filter(|_| is_brought(key));
+            let kept = is_brought(key).then_some(field);
             match kept.and_then(|field| membership::remnant(key, field, is_established)) {
                 Some(remnant) => _ = brought.merge(key, &remnant),
                 None if membership::is_site_wide(key) && field.value.is_some() => {

@@ -138,8 +138,8 @@ fn a_quorum_is_lost_and_regained() {
         "{}",
         world.told()
     );
-    for number in 1..3 {
-        assert_eq!(world.hosts[number].off_air.as_deref(), Some("ended"));
+    for host in &world.hosts[1..3] {
+        assert_eq!(host.off_air.as_deref(), Some("ended"));
     }
 }
 
@@ -153,8 +153,8 @@ fn voters_that_are_started_again_vote_again() {
     }
     let world = finish(world, 14 * SECOND);
     assert_eq!(world.hosts[0].off_air, None);
-    for number in 1..3 {
-        assert_eq!(world.hosts[number].off_air.as_deref(), Some("ended"));
+    for host in &world.hosts[1..3] {
+        assert_eq!(host.off_air.as_deref(), Some("ended"));
     }
 }
 

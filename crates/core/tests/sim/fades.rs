@@ -107,8 +107,8 @@ fn song_whose_successors_are_cleared_at_the_last_moment_plays_to_its_end() {
 #[test]
 fn skip_during_a_crossfade_drops_both_songs_within_200_ms() {
     let (mut world, [.., third]) = station(1);
-    for room in 1..=ROOM {
-        world.hosts[room].connect_device(Duration::from_millis(140));
+    for host in &mut world.hosts[1..=ROOM] {
+        host.connect_device(Duration::from_millis(140));
     }
     run_to(&mut world, JOINT + 50);
     let us = crate::skips::time_to_hear(&mut world, Change::Next(None), (third, 0));

@@ -29,8 +29,8 @@ const SLOW_US: u64 = 600_000;
 /// A sender, three standbys and a room that only listens, all with sound devices.
 fn station(tracks: &[u64], seed: u64) -> World {
     let mut world = crate::commands::station(tracks, seed);
-    for room in 1..=ROOM {
-        world.hosts[room].connect_device(DEVICE);
+    for host in &mut world.hosts[1..=ROOM] {
+        host.connect_device(DEVICE);
     }
     world.run_for(3 * SECOND);
     world
@@ -99,8 +99,8 @@ fn commands_are_heard_within_200_ms_and_count_as_no_loss() {
         let us = time_to_hear(&mut world, change, sound);
         assert!(us < QUICK_US, "{change:?}: {us}");
     }
-    for room in 1..=ROOM {
-        let counted = world.hosts[room].engine.statistics();
+    for (room, host) in (1..).zip(&world.hosts[1..=ROOM]) {
+        let counted = host.engine.statistics();
         let trouble = [
             counted.concealed,
             counted.repaired,

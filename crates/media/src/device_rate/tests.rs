@@ -8,7 +8,7 @@ fn converted(rate: u32, blocks: usize, ppm: impl Fn(usize) -> f64) -> Vec<f32> {
     let mut out = vec![];
     for n in 0..blocks {
         let mut block = [0.0; FRAME_VALUES];
-        for (k, pair) in block.chunks_exact_mut(2).enumerate() {
+        for (k, pair) in block.as_chunks_mut::<2>().0.iter_mut().enumerate() {
             let t = (n * FRAME_SAMPLES + k) as f64 / 48_000.0;
             let value = (0.5 * (std::f64::consts::TAU * 1_000.0 * t).sin()) as f32;
             pair[0] = value;
@@ -55,7 +55,13 @@ fn sine_stays_a_sine_at_every_device_rate() {
         let second = &out[2 * rate as usize / 10..2 * (rate as usize / 10 + rate as usize)];
         let snr = snr(second, f64::from(rate), 1_000.0);
         assert!(snr > 90.0, "{rate} Hz: {snr:.1} dB");
-        assert!(second.chunks_exact(2).all(|pair| pair[0] == -pair[1]));
+        assert!(
+            second
+                .as_chunks::<2>()
+                .0
+                .iter()
+                .all(|pair| pair[0] == -pair[1])
+        );
     }
 }
 

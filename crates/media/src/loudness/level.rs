@@ -59,7 +59,12 @@ pub(super) fn largest(first: &[f32], second: &[f32], measure: impl Fn(f32, f32) 
         }
     };
     let whole = first.len().min(second.len()) / LANES * LANES;
-    for (first, second) in first.chunks_exact(LANES).zip(second.chunks_exact(LANES)) {
+    for (first, second) in first
+        .as_chunks::<LANES>()
+        .0
+        .iter()
+        .zip(second.as_chunks::<LANES>().0)
+    {
         add(first, second);
     }
     add(&first[whole..], &second[whole..]);

@@ -59,12 +59,17 @@ pub(crate) fn decoded(packets: impl IntoIterator<Item = Vec<u8>>) -> Vec<f32> {
 /// The packets of the whole frames among these samples.
 pub(crate) fn encoded(samples: &[f32]) -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(EncoderConfig::default()).unwrap();
-    let encode = |frame| {
+    let mut encode = |frame| {
         let mut packet = [0; MAX_PACKET_BYTES];
         let length = encoder.encode(frame, &mut packet).unwrap();
         packet[..length].to_vec()
     };
-    samples.chunks_exact(FRAME_VALUES).map(encode).collect()
+    samples
+        .as_chunks::<FRAME_VALUES>()
+        .0
+        .iter()
+        .map(|chunk| encode(chunk))
+        .collect()
 }
 
 fn levelled(leveller: &mut Leveller, parts: &[Vec<f32>]) -> Vec<f32> {

@@ -20,7 +20,9 @@ fn encoded(samples: &[f32], config: EncoderConfig) -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(config).expect("encoder");
     let mut packet = [0; 4000];
     samples
-        .chunks_exact(FRAME_VALUES)
+        .as_chunks::<FRAME_VALUES>()
+        .0
+        .iter()
         .map(|frame| {
             let length = encoder.encode(frame, &mut packet).expect("packet");
             packet[..length].to_vec()
@@ -235,7 +237,7 @@ fn integer_samples_are_those_of_libopus_itself() {
     let floats = decoded(&packets);
     let mut decoder = libopus::Decoder::new(48_000, libopus::Channels::Stereo).expect("decoder");
     let mut integers = [0i16; FRAME_VALUES];
-    for (packet, frame) in packets.iter().zip(floats.chunks_exact(FRAME_VALUES)) {
+    for (packet, frame) in packets.iter().zip(floats.as_chunks::<FRAME_VALUES>().0) {
         decoder.decode(packet, &mut integers, false).expect("frame");
         assert!(
             frame

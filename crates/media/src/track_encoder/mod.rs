@@ -272,7 +272,7 @@ fn encode(
     let mut encoder = Encoder::new(config)?;
     let mut packet = [0; MAX_PACKET_BYTES];
     let mut packets = Vec::new();
-    for frame in samples.chunks_exact(FRAME_VALUES) {
+    for frame in samples.as_chunks::<FRAME_VALUES>().0 {
         let length = encoder.encode(frame, &mut packet)?;
         packets.push(packet[..length].to_vec());
     }

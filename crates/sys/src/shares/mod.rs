@@ -4,14 +4,6 @@
 //! runs on a helper thread. If it makes no progress, the caller gets an error and leaves the thread behind. `stalls` remembers such
 //! threads, so that further operations on the same share fail at once, and work again as soon as the share answers.
 
-#![cfg_attr(
-    windows,
-    expect(
-        clippy::missing_const_for_thread_local,
-        reason = "clippy overlooks the const on this target"
-    )
-)]
-
 mod file;
 mod handoff;
 mod mounts;

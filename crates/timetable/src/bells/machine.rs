@@ -23,7 +23,7 @@ use lanradio_wire::time::Instant;
 /// The most bells that are logged for one outage.
 pub const MAX_BACKLOG: usize = 100;
 /// How far ahead each search for the next bell looks.
-const SEARCH_HORIZON: Duration = Duration::from_secs(6 * 3_600);
+const SEARCH_HORIZON: Duration = Duration::from_hours(6);
 /// A clock that goes back by more than this has been set.
 const SET_BACK_THRESHOLD: Duration = Duration::from_secs(1);
 

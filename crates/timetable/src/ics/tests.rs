@@ -7,7 +7,9 @@ use super::*;
 /// Decodes as the program does, which recognises UTF-16 by its byte order mark.
 fn decode(file: &[u8]) -> String {
     let units = file
-        .chunks_exact(2)
+        .as_chunks::<2>()
+        .0
+        .iter()
         .map(|unit| u16::from_le_bytes([unit[0], unit[1]]));
     let text = if file.starts_with(b"\xff\xfe") {
         String::from_utf16_lossy(&Vec::from_iter(units))

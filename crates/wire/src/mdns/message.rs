@@ -238,7 +238,11 @@ fn tie_break_order<'a>(
         ));
         let bytes = packet.build_bytes_vec().unwrap_or_default();
         let data = bytes.into_iter().skip(HEADER_BYTES + ROOT_RECORD_BYTES);
-        (record.class as u16, u16::from(kind(record)), data.collect())
+        (
+            u16::from(record.class),
+            u16::from(kind(record)),
+            data.collect(),
+        )
     };
     let mut keys: Vec<_> = records
         .filter(|record| record.name == name.0)

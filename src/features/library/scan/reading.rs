@@ -68,7 +68,7 @@ pub fn record_of(item: &Item, name: &str) -> Option<Record> {
 ///
 /// It follows links anywhere. For a song of an offered folder, use [`Root::artwork`](super::Root::artwork).
 pub fn artwork_of(item: &Item) -> Option<Picture> {
-    let beside = || artwork::beside(Some(&item.path).filter(|_| !item.is_upload)?);
+    let beside = || artwork::beside((!item.is_upload).then_some(&item.path)?);
     embedded_artwork(item).or_else(beside)
 }
 

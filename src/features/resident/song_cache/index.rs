@@ -16,7 +16,7 @@ const BLOCK_BYTES: u64 = 4_096;
 /// The limit ignores changes below this fraction of itself. Otherwise a log that grows and is rotated would keep replacing songs.
 const STEADY_WITHIN: u64 = 32;
 /// The space of files that have vanished is left free for this long after the last of them.
-const YIELDS_FOR: Duration = Duration::from_secs(24 * 3_600);
+const YIELDS_FOR: Duration = Duration::from_hours(24);
 
 /// How soon a song plays; lower is sooner.
 pub(super) type Distance = (usize, u64);

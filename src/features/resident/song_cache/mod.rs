@@ -44,7 +44,7 @@ const STEP_EVERY: Duration = Duration::from_millis(5);
 /// The interval between listings, which find vanished files and the free space. After a failure, nothing is written for this long.
 const LIST_AGAIN: Duration = Duration::from_secs(600);
 /// A file is checked at most once in this time.
-const CHECK_EVERY: Duration = Duration::from_secs(24 * 3_600);
+const CHECK_EVERY: Duration = Duration::from_hours(24);
 /// The minimum and maximum time that a sender waits for its disk before it encodes a song instead.
 const READ_WAITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(20)];
 

@@ -101,7 +101,7 @@ mod soak {
     #[ignore = "runs until it is stopped; make soak does that"]
     fn until_stopped() {
         let is_long = std::env::var_os("LANRADIO_SOAK").is_some();
-        for seed in seed_of_environment().. {
+        for seed in seed_of_environment()..=u64::MAX {
             assert_holds(seed, is_long, None);
             println!("seed {seed} holds");
         }

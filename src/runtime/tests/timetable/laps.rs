@@ -43,7 +43,7 @@ fn hear(world: &mut World, room: Id, count: usize) {
 /// Asserts that each lap has every song once, in another order than the lap before, and that no song follows itself.
 #[track_caller]
 fn assert_shuffled(songs: &[&str]) {
-    let laps = Vec::from_iter(songs.chunks_exact(SONGS.len()));
+    let laps = Vec::from_iter(songs.as_chunks::<{ SONGS.len() }>().0.iter());
     assert!(laps.len() >= 3, "{songs:?}");
     for lap in &laps {
         assert_eq!(
@@ -78,7 +78,13 @@ fn each_lap_has_a_new_order_and_no_gap() {
         let songs = world[hall].songs();
         assert_shuffled(&songs);
         // Moving one song to the front would also change the order, but never the last song.
-        let closers = BTreeSet::from_iter(songs.chunks_exact(SONGS.len()).map(|lap| lap.last()));
+        let closers = BTreeSet::from_iter(
+            songs
+                .as_chunks::<{ SONGS.len() }>()
+                .0
+                .iter()
+                .map(|lap| lap.last()),
+        );
         assert!(closers.len() > 1, "{songs:?}");
         let runs = world[hall].runs();
         let is_whole = |run: &(&str, u64, u64)| (run.1, run.2) == (0, seconds * 50);

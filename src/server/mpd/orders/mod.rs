@@ -83,7 +83,7 @@ pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Ve
 /// The actions that apply `modes` to the queue, once songs have been added at its end.
 pub(super) fn after_adding(view: &View, modes: Modes) -> Vec<Action> {
     let queue = view.queue();
-    let repeat = Some(modes.of_station()).filter(|_| modes.repeat);
+    let repeat = modes.repeat.then(|| modes.of_station());
     let repeat = repeat.filter(|repeat| *repeat != queue.repeat);
     // A shuffle would cost wishes their turn, and bring back the hidden songs of a loop.
     let mut waiting = queue

@@ -119,7 +119,7 @@ fn serve(requests: &Receiver<Exchange>, item_of: impl Fn(SongId) -> Option<Item>
         }
         if number > answered {
             answered = number;
-            response = postcard::to_stdvec(&gather(encoder.as_ref()?)).ok()?;
+            response = postcard::to_vec(&gather(encoder.as_ref()?)).ok()?;
         }
         // The node repeats a request that it has given up.
         let _ = to.send(response.clone());

@@ -210,7 +210,7 @@ fn garbage_and_orders_for_an_unknown_encoder_are_refused() {
         order: Order::More,
     };
     let hosted = Hosted::default();
-    for body in [vec![], vec![1, 99], postcard::to_stdvec(&more).unwrap()] {
+    for body in [vec![], vec![1, 99], postcard::to_vec(&more).unwrap()] {
         assert!(hosted.respond(1, &body, |_| None).is_err());
     }
     assert!(hosted.encoders().is_empty());

@@ -28,8 +28,8 @@ pub(super) fn group(drafts: Vec<Draft>, kind: Kind) -> Vec<Entry> {
         }
         let run = &mut entries[start..];
         let has_files = run
-            .windows(2)
-            .any(|pair| are_different_files(&pair[0], &pair[1]));
+            .array_windows()
+            .any(|[one, next]| are_different_files(one, next));
         if (kind == Kind::Pls || run[0].title.is_some()) && !has_files {
             let others = entries.split_off(start + 1);
             merge(&mut entries[start], others);

@@ -10,7 +10,7 @@ use lanradio_wire::NodeId;
 use lanradio_wire::site::Value;
 
 /// The longest sleep timer.
-pub const MAX_SLEEP_TIMER: Duration = Duration::from_secs(12 * 3600);
+pub const MAX_SLEEP_TIMER: Duration = Duration::from_hours(12);
 
 const ASLEEP: &str = "asleep";
 

@@ -175,7 +175,7 @@ impl Queue {
         let range = ranges
             .iter()
             .position(|(first, end)| (*first..*end).contains(&key));
-        Some((range.or(next_lap)?, key)).filter(|_| !self.is_spent(id))
+        (!self.is_spent(id)).then_some((range.or(next_lap)?, key))
     }
 
     /// The entry before this one in the list. In a loop, the last entry is before the first.

@@ -33,7 +33,7 @@ static LISTED: RwLock<Vec<netdev::Interface>> = RwLock::new(Vec::new());
 
 /// All interfaces, in any order.
 pub fn list() -> io::Result<Vec<Interface>> {
-    let adapters = netdev::get_interfaces();
+    let adapters = Vec::from_iter(netdev::interfaces());
     if adapters.is_empty() {
         return Err(io::Error::other("Windows reports no network adapters"));
     }
@@ -56,7 +56,7 @@ pub fn networks() -> impl Iterator<Item = (IpAddr, IpAddr)> {
 
 /// The name and hardware address of each adapter that has one.
 pub fn hardware_addresses() -> Vec<(String, [u8; 6])> {
-    let adapters = netdev::get_interfaces().into_iter();
+    let adapters = netdev::interfaces();
     let all = adapters.filter_map(|one| Some((describe(&one).name, one.mac_addr?.octets())));
     all.filter(|(_, address)| *address != [0; 6]).collect()
 }

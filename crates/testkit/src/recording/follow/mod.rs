@@ -41,7 +41,7 @@ pub enum Heard {
 pub fn follow(reference: &[f32], recording: &[f32], expected: f64) -> Vec<Heard> {
     let mut last = None;
     let mut windows = Vec::new();
-    for (index, window) in recording.chunks_exact(WINDOW).enumerate() {
+    for (index, window) in recording.as_chunks::<WINDOW>().0.iter().enumerate() {
         let from = (index * WINDOW) as i64;
         let heard = if is_silent(window) {
             Heard::Silence
@@ -122,8 +122,8 @@ fn peak(
 pub fn fidelity(reference: &[f32], recording: &[f32], index: usize, delay: f64) -> Vec<f64> {
     let from = index * WINDOW;
     let window = &recording[from..from + WINDOW];
-    let pieces = window.chunks_exact(PIECE).enumerate();
-    let judge = |(number, piece): (usize, &[f32])| {
+    let pieces = window.as_chunks::<PIECE>().0.iter().enumerate();
+    let judge = |(number, piece): (usize, &[f32; PIECE])| {
         Fit::new(reference, piece, from + number * PIECE).judge(delay)
     };
     pieces.map(judge).collect()

@@ -202,7 +202,7 @@ fn network_repairs_grow_the_buffer_but_local_copies_do_not() {
     ];
     for (via, expected) in table {
         let mut listener = tuned(ms(100));
-        hear(&mut listener, 0..50, |n| Some(1).filter(|_| n != 45));
+        hear(&mut listener, 0..50, |n| (n != 45).then_some(1));
         repair(&mut listener, 45, via, due(45) + ms(95));
         assert_eq!(listener.player.buffer(), expected, "{via:?}");
     }
@@ -214,7 +214,7 @@ fn repairs_of_frames_due_during_an_outage_do_not_grow_the_buffer() {
         let mut listener = tuned(ms(100));
         let back = 50 + silent;
         hear(&mut listener, 0..back + 1, |n| {
-            Some(1).filter(|_| !(50..back).contains(&n))
+            (!(50..back).contains(&n)).then_some(1)
         });
         let asked_for = back - 3;
         repair(
@@ -239,7 +239,7 @@ fn hole_grows_the_buffer_only_if_repairs_arrive_and_the_stream_continues() {
         let mut listener = tuned(ms(100));
         let lost = |n: u64| n == 60 || Some(n) == repaired;
         for n in 0..=last {
-            hear(&mut listener, n..n + 1, |n| Some(1).filter(|_| !lost(n)));
+            hear(&mut listener, n..n + 1, |n| (!lost(n)).then_some(1));
             if Some(n) == repaired {
                 repair(&mut listener, n, Via::Unicast, due(n) + ms(10));
             }

@@ -228,7 +228,7 @@ mod tests {
     impl Supply for Case {
         fn ready_end(&self, from: FrameIndex, _: u64) -> FrameIndex {
             let end = self.music_end.unwrap_or(self.scheduled_end);
-            let gap = Some(self.missing.start).filter(|_| from.0 < self.missing.end);
+            let gap = (from.0 < self.missing.end).then_some(self.missing.start);
             FrameIndex(gap.unwrap_or(end).min(end)).max(from)
         }
         fn music_end(&self) -> Option<FrameIndex> {
