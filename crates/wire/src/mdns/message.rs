@@ -4,7 +4,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use simple_dns::rdata::RData;
 use simple_dns::{
-    CLASS, Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, ResourceRecord, TYPE,
+    CLASS, Name, OPCODE, Packet, PacketFlag, ParsingOptions, QTYPE, Question, RCODE,
+    ResourceRecord, TYPE,
 };
 
 use super::records::{Records, UniqueName, write_plain_response};
@@ -51,9 +52,7 @@ pub struct Response(Vec<ResourceRecord<'static>>);
 impl Message {
     /// Parses a datagram. Returns `None` if it is malformed, or has an opcode or error code (RFC 6762 sections 18.3 and 18.11).
     pub fn parse(datagram: &[u8]) -> Option<Message> {
-        let mut datagram = datagram.to_vec();
-        let unknown_types = mask_unknown_types(&mut datagram)?;
-        let packet = Packet::parse(&datagram).ok()?;
+        let packet = parse_packet(datagram)?;
         if packet.opcode() != OPCODE::StandardQuery || packet.rcode() != RCODE::NoError {
             return None;
         }
@@ -67,11 +66,7 @@ impl Message {
             return Some(Message::Response(Response(records)));
         }
         let id = packet.id();
-        let questions = packet.questions.into_iter().zip(unknown_types);
-        let questions = questions.map(|(question, unknown)| Question {
-            qtype: unknown.unwrap_or(question.qtype),
-            ..question.into_owned()
-        });
+        let questions = packet.questions.into_iter().map(Question::into_owned);
         Some(Message::Query(Query {
             id,
             questions: questions.collect(),
@@ -252,34 +247,17 @@ fn tie_break_order<'a>(
     keys
 }
 
-/// Overwrites the question types that would make simple-dns reject the whole packet. Returns, for each question, the overwritten type.
-fn mask_unknown_types(datagram: &mut [u8]) -> Option<Vec<Option<QTYPE>>> {
-    let count = u16::from_be_bytes(*datagram.get(4..)?.first_chunk()?);
-    let mut at = HEADER_BYTES;
-    let mut types = Vec::new();
-    for _ in 0..count {
-        // A name is a series of labels that ends with a zero, or with a pointer of two bytes.
-        while let length @ 1..64 = *datagram.get(at)? {
-            at += 1 + usize::from(length);
-        }
-        at += if *datagram.get(at)? == 0 { 1 } else { 2 };
-        let field = datagram.get_mut(at..)?.first_chunk_mut()?;
-        let code = u16::from_be_bytes(*field);
-        let is_unknown = QTYPE::try_from(code).is_err();
-        if is_unknown {
-            *field = u16::from(TYPE::NULL).to_be_bytes();
-        }
-        types.push(is_unknown.then_some(QTYPE::TYPE(TYPE::Unknown(code))));
-        at += 4;
-    }
-    Some(types)
+/// Parses a datagram by the rules of mDNS, which allow several questions, and use the top bit of a class as a flag.
+fn parse_packet(datagram: &[u8]) -> Option<Packet<'_>> {
+    let options = ParsingOptions::new().mdns(true);
+    Packet::parse_with(datagram, options.with_derived_budget(datagram.len())).ok()
 }
 
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::records::{Offer, Service, TTL_S};
+    use super::super::records::{Offer, Service, TTL_S, write_packet};
     use super::*;
 
     const HOST: &str = "lanradio-10-0-0-1.local";
@@ -311,7 +289,7 @@ mod tests {
                 .push(Question::new(name, (*kind).into(), CLASS::IN.into(), false));
         }
         packet.answers.extend(known.iter().cloned());
-        packet.build_bytes_vec_compressed().unwrap()
+        write_packet(&packet)
     }
 
     fn query(datagram: &[u8]) -> Query {
@@ -352,7 +330,7 @@ mod tests {
         ] {
             let asked = query(&ask(&[("other.local", TYPE::A), (name, kind)], &[]));
             let bytes = page(1).response(&asked.request(&page(1)).unwrap().denied);
-            let packet = Packet::parse(&bytes).unwrap();
+            let packet = parse_packet(&bytes).unwrap();
             assert_eq!(denials(&packet.answers), [denial.as_str()], "{kind:?}");
             assert!(packet.answers.last().unwrap().cache_flush);
         }
@@ -373,7 +351,7 @@ mod tests {
             ("fd00::1", "lanradio-fd00--1.local [AAAA]"),
         ] {
             let bytes = page_at(address.parse().unwrap(), 1, &[]).announcement();
-            let packet = Packet::parse(&bytes).unwrap();
+            let packet = parse_packet(&bytes).unwrap();
             assert_eq!(denials(&packet.additional_records), [denial]);
             assert!(denials(&packet.answers).is_empty());
         }
@@ -400,7 +378,7 @@ mod tests {
         let respond = |kind| query(&ask(&[(HOST, kind)], &[])).plain_response(&page(1));
         for (kind, answer, additional) in [(TYPE::A, TYPE::A, 1), (TYPE::AAAA, TYPE::NSEC, 0)] {
             let bytes = respond(kind).unwrap();
-            let packet = Packet::parse(&bytes).unwrap();
+            let packet = parse_packet(&bytes).unwrap();
             assert_eq!((packet.id(), packet.questions[0].qtype), (77, kind.into()));
             assert_eq!(packet.answers.len(), 1);
             assert_eq!(packet.answers[0].rdata.type_code(), answer);
@@ -418,7 +396,7 @@ mod tests {
         let alias = Records::of_alias("cafe.local", [10, 0, 0, 1].into(), 5);
         let plain = query(&ask(&[("Cafe.local", TYPE::A)], &[])).plain_response(&alias);
         for (bytes, flushes) in [(alias.announcement(), true), (plain.unwrap(), false)] {
-            let packet = Packet::parse(&bytes).unwrap();
+            let packet = parse_packet(&bytes).unwrap();
             assert_eq!(denials(&packet.additional_records), ["cafe.local [A]"]);
             let mut records = packet.answers.iter().chain(&packet.additional_records);
             assert!(records.all(|record| record.ttl == 5 && record.cache_flush == flushes));
@@ -497,7 +475,7 @@ mod tests {
         let address = RData::A(Ipv4Addr::LOCALHOST.into());
         let record = ResourceRecord::new(Name::new_unchecked(PAGE), CLASS::IN, 120, address);
         packet.additional_records.push(record);
-        let other_type = response(&packet.build_bytes_vec().unwrap());
+        let other_type = response(&write_packet(&packet));
         assert_eq!(conflicts(&other_type), [1, 0]);
     }
 

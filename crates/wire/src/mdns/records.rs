@@ -3,7 +3,9 @@
 use std::net::IpAddr;
 
 use simple_dns::rdata::{NSEC, RData, SRV, TXT};
-use simple_dns::{CLASS, Label, Name, Packet, PacketFlag, QTYPE, Question, ResourceRecord};
+use simple_dns::{
+    CLASS, Label, Name, Packet, PacketFlag, QTYPE, Question, ResourceRecord, WritingOptions,
+};
 
 use crate::clip;
 
@@ -124,7 +126,7 @@ impl Records {
             let proposed = unique.iter().map(|one| one.clone().with_cache_flush(false));
             packet.name_servers.extend(proposed);
         }
-        packet.build_bytes_vec_compressed().unwrap_or_default()
+        write_packet(&packet)
     }
 
     /// The response that has all records.
@@ -259,7 +261,13 @@ fn record(name: &Name<'static>, data: RData<'static>) -> ResourceRecord<'static>
 
 fn write_response(mut packet: Packet<'_>) -> Vec<u8> {
     packet.set_flags(PacketFlag::AUTHORITATIVE_ANSWER);
-    packet.build_bytes_vec_compressed().unwrap_or_default()
+    write_packet(&packet)
+}
+
+/// Writes a packet by the rules of mDNS, which allow several questions, and use the top bit of a class as a flag.
+pub(super) fn write_packet(packet: &Packet<'_>) -> Vec<u8> {
+    let options = WritingOptions::new().mdns(true).compression(true);
+    packet.build_bytes_vec_with(options).unwrap_or_default()
 }
 
 /// Writes a response for a plain DNS resolver, which knows no cache-flush bit and hears no updates (RFC 6762 section 6.7).
@@ -270,7 +278,7 @@ pub(super) fn write_plain_response(mut packet: Packet<'_>) -> Vec<u8> {
         .chain(&mut packet.additional_records)
     {
         record.ttl = record.ttl.min(PLAIN_TTL_S);
-        record.cache_flush = false;
     }
-    write_response(packet)
+    packet.set_flags(PacketFlag::AUTHORITATIVE_ANSWER);
+    packet.build_bytes_vec_compressed().unwrap_or_default()
 }
