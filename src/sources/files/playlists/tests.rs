@@ -108,6 +108,8 @@ fn damaged_markup_costs_no_entry() {
         format!("<asx><abstract>I <3 Rock'n Roll</abstract>{a}<abstract>It's</abstract>{b}"),
         format!(r#"<?xml version="1.0"><! Copyright ><asx>{a}{b}</asx>"#),
         format!(r#"<asx><param value="12" single"/>{a}<param value="<b>x</b>"/>{b}"#),
+        format!(r#"<asx><entry><ref href="a/></entry>{b}"#),
+        format!(r#"<asx><entry><ref title="<Unknown>" href="a"/></entry>{b}"#),
         format!("<asx>{a}{b}</asx><script>if (a<b) c = '>';</script>"),
     ] {
         assert_eq!(entries(&asx), ["a", "b"], "{asx}");

@@ -154,11 +154,8 @@ impl<'a> Markup<'a> {
             let event = reader.read_event();
             let length = markup.len() - reader.get_ref().len();
             let searched = match event {
-                Ok(Event::Start(_) | Event::Empty(_) | Event::End(_))
-                    if markup[1..length].contains('<') =>
-                {
-                    length
-                }
+                Ok(Event::Start(tag) | Event::Empty(tag)) if has_swallowed_a_tag(&tag) => length,
+                Ok(Event::End(tag)) if tag.contains('<') => length,
                 Ok(event) => {
                     self.rest = &markup[length..];
                     return Ok(Some(event));
@@ -172,12 +169,22 @@ impl<'a> Markup<'a> {
             };
             self.rest = tag.find('<').map_or(following, |at| &markup[1 + at..]);
             if let Some(name_length @ 1..) = tag.find(|c: char| !c.is_ascii_alphabetic()) {
+                let mut tag = tag.to_owned();
+                if tag.matches('"').count() % 2 == 1 {
+                    tag = format!("{}\"", tag.strip_suffix('/').unwrap_or(&tag));
+                }
                 let tag = BytesStart::from_content(tag, name_length);
                 return Ok(Some(Event::Start(tag)));
             }
         }
         Ok(None)
     }
+}
+
+/// True if a tag contains a `<`, unless all its attributes are properly quoted.
+fn has_swallowed_a_tag(tag: &BytesStart<'_>) -> bool {
+    let is_faulty = || tag.attributes().with_checks(false).any(|one| one.is_err());
+    tag.name().as_ref().contains('<') || tag.contains('<') && is_faulty()
 }
 
 fn meaning_of(kind: Kind, tag: &BytesStart<'_>, following: &str) -> Option<Meaning> {
