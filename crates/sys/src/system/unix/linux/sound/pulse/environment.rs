@@ -2,11 +2,13 @@
 
 use std::env;
 use std::ffi::{CStr, CString};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use pulseaudio::protocol::{Prop, Props};
+
+use crate::host;
 
 /// The socket of a server that runs for all users.
 const SYSTEM_SOCKET: &str = "/var/run/pulse/native";
@@ -18,9 +20,8 @@ const COOKIE_BYTES: usize = 256;
 pub(super) fn socket_path(server: Option<&CStr>) -> io::Result<PathBuf> {
     let server = server.map(|server| server.to_string_lossy().into_owned());
     if let Some(list) = server.or_else(|| variable("PULSE_SERVER")) {
-        // The first of a list is preferred. A desktop session puts the machine's id before it, in braces.
-        let first = list.split_whitespace().next().unwrap_or_default();
-        let address = first.split_once('}').map_or(first, |(_, address)| address);
+        let address = list.split_whitespace().find_map(for_this_computer);
+        let address = address.unwrap_or_default();
         let path = Path::new(address.strip_prefix("unix:").unwrap_or(address));
         return (path.is_absolute().then(|| path.into()))
             .ok_or_else(|| io::Error::other("the server is not a Unix socket"));
@@ -32,6 +33,18 @@ pub(super) fn socket_path(server: Option<&CStr>) -> io::Result<PathBuf> {
     Ok(own
         .filter(|socket| socket.exists())
         .unwrap_or_else(|| SYSTEM_SOCKET.into()))
+}
+
+/// The address in an entry of a list of servers. `None` if it begins with another computer's id or name in braces.
+fn for_this_computer(entry: &str) -> Option<&str> {
+    let Some((computer, address)) = entry
+        .strip_prefix('{')
+        .and_then(|rest| rest.split_once('}'))
+    else {
+        return Some(entry);
+    };
+    let own_id = fs::read_to_string("/etc/machine-id").unwrap_or_default();
+    (computer == own_id.trim() || computer.to_lowercase() == host::full_name()).then_some(address)
 }
 
 /// The sink that replaces the server's default.
@@ -87,14 +100,16 @@ mod tests {
 
     #[test]
     fn server_on_another_computer_is_not_replaced_by_the_local_one() {
-        for server in [
-            c"unix:/tmp/sound",
-            c"/tmp/sound",
-            c"{0f3a}unix:/tmp/sound tcp:attic:4713",
-        ] {
+        let list = format!("{{{}}}unix:/tmp/sound tcp:attic:4713", host::full_name());
+        let list = CString::new(list).unwrap();
+        for server in [c"unix:/tmp/sound", c"/tmp/sound", &list] {
             assert_eq!(socket_path(Some(server)).unwrap(), Path::new("/tmp/sound"));
         }
-        for server in [c"attic", c"tcp:attic:4713"] {
+        for server in [
+            c"attic",
+            c"tcp:attic:4713",
+            c"{0f3a}unix:/tmp/sound tcp:attic:4713",
+        ] {
             assert!(socket_path(Some(server)).is_err(), "{server:?}");
         }
     }
