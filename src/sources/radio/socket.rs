@@ -94,6 +94,7 @@ impl Socket {
         let transport = run_connector(&details).map_err(io_error)?;
         // TLS is a step of its own, because the certificate is for the host's name, which a tunnel may not have been given.
         details.uri = &origin;
+        details.now = Instant::now();
         let secured = RustlsConnector::default().connect(&details, Some(transport));
         let transport = secured.and_then(|secured| secured.ok_or(ureq::Error::ConnectionFailed));
         Ok(Socket {
