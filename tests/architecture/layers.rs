@@ -17,6 +17,7 @@ const ORDER: &[Folder] = &[
         "base",
         &[
             "version",
+            "spelling",
             "state_folder",
             "atomic_file",
             "file_kind",

@@ -88,7 +88,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Asks the server for a reading. The reply is a [`protocol::PlaybackLatency`].
+    /// Asks the server for a reading. The reply is a [`PlaybackLatency`](protocol::PlaybackLatency).
     pub(super) fn request_reading(&mut self) -> io::Result<()> {
         let request = Command::GetPlaybackLatency(protocol::LatencyParams {
             channel: self.channel,
