@@ -212,7 +212,8 @@ mod tests {
     fn code_page_of_a_large_file_is_detected_wherever_it_shows() {
         for (page, line) in [
             (WINDOWS_1251, "Звезда по имени Солнце\n"),
-            (SHIFT_JIS, "上を向いて歩こう\n"),
+            // From the first title alone, however often it is repeated, chardetng guesses Windows-1251.
+            (SHIFT_JIS, "上を向いて歩こう\n見上げてごらん夜の星を\n"),
         ] {
             let text = "8:00\n".repeat(MAX_SAMPLE_BYTES) + &line.repeat(MAX_SAMPLE_BYTES);
             assert!(as_text(&page.encode(&text).0) == text, "{page:?}");
