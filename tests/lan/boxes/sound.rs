@@ -86,7 +86,8 @@ fn usb_card_stands_in_for_hdmi_until_there_is_a_screen() {
         (first.end..first.end + 1_500).contains(&second.start),
         "{first:?}, then {second:?}"
     );
-    assert_eq!(cards["Headphones"].spans_ms(), []);
+    let spans = cards["Headphones"].spans_ms();
+    assert!(spans.is_empty(), "{spans:?}");
 }
 
 #[test]
