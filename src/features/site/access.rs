@@ -92,7 +92,7 @@ pub(crate) fn restrict_guest(
     Ok(())
 }
 
-/// A withdrawal is the only command that is forwarded for a guest. Convert it after [`restrict_guest`], which adds the guest's tag.
+/// A withdrawal is the only command that is forwarded for a guest. Convert it after `restrict_guest`, which adds the guest's tag.
 impl From<WithdrawalCall> for ForwardCall {
     fn from(WithdrawalCall::WithdrawAt(Call { request, reply }): WithdrawalCall) -> ForwardCall {
         let request = ForwardCommand {
