@@ -45,4 +45,5 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
     ;;
 esac
 
-exec cargo "$command" --locked --target "$triple" "$@"
+if has_std "$system"; then exec cargo "$command" --locked --target "$triple" "$@"; fi
+RUSTC_BOOTSTRAP=1 exec cargo "$command" -Z build-std --locked --target "$triple" "$@"

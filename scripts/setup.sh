@@ -70,9 +70,9 @@ has_python_mpd() { # the library of Home Assistant; a distribution's package is 
     python3 -c 'import mpd.asyncio' 2>/dev/null || /usr/bin/python3 -c 'import mpd.asyncio' 2>/dev/null
 }
 
-look_for_std() { # look_for_std SYSTEM...
+look_for_std() { # look_for_std SYSTEM...: a mirror may lack a target, whose library scripts/cross.sh then builds from source
     for system; do
-        has_std "$system" || rustup target add "$(triple_of "$system")" >&2 ||
+        has_std "$system" || rustup target add "$(triple_of "$system")" >&2 || rustup component add rust-src >&2 ||
             stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"
     done
 }
