@@ -46,4 +46,5 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
 esac
 
 if has_std "$system"; then exec cargo "$command" --locked --target "$triple" "$@"; fi
+# Build the standard library from source. Stable Cargo allows that only with RUSTC_BOOTSTRAP.
 RUSTC_BOOTSTRAP=1 exec cargo "$command" -Z build-std --locked --target "$triple" "$@"

@@ -70,10 +70,12 @@ has_python_mpd() { # the library of Home Assistant; a distribution's package is 
     python3 -c 'import mpd.asyncio' 2>/dev/null || /usr/bin/python3 -c 'import mpd.asyncio' 2>/dev/null
 }
 
-look_for_std() { # look_for_std SYSTEM...: a mirror may lack a target, whose library scripts/cross.sh then builds from source
+look_for_std() { # look_for_std SYSTEM...
     for system; do
-        has_std "$system" || rustup target add "$(triple_of "$system")" >&2 || rustup component add rust-src >&2 ||
+        if has_std "$system" || rustup target add "$(triple_of "$system")" >&2; then continue; fi
+        { [ "$system" = armhf ] && rustup component add rust-src >&2; } || # mirrors may lack this rare target
             stop "Rust for $system is missing: run  rustup target add $(triple_of "$system")"
+        say "the standard library for $system will be built from source instead"
     done
 }
 
