@@ -117,13 +117,12 @@ impl Site {
                     && site.identity.residents > 0
                     && self.now >= self.started + MERGES_WITHIN =>
             {
-                self.set_identity(self.plain_identity());
+                self.set_identity(self.new_identity(0));
             }
             (None, Some(site)) => self.set_identity(site.identity),
             (None, None) if is_settled && self.presence.is_resident => {
-                let id = self.random.bits();
                 self.meeting.founded_at = Some(self.now);
-                self.set_identity(membership::found(id, 1));
+                self.set_identity(self.new_identity(1));
             }
             (None, None) => {}
         }
@@ -147,19 +146,15 @@ impl Site {
         }
     }
 
-    /// The identity of a new site without a resident. Two of its nodes that found it at once choose the same.
-    pub(super) fn plain_identity(&self) -> Identity {
-        let founders = self
+    /// The identity of a new site. Nodes that have heard each other choose the same id, so they are one site even if the network
+    /// splits before they hear of the choice.
+    pub(super) fn new_identity(&self, residents: u16) -> Identity {
+        let founder = self
             .neighbours()
-            .filter(|node| node.presence.identity.is_none());
-        membership::found(
-            hash(
-                &founders
-                    .map(|node| node.process)
-                    .fold(self.process, Ord::min),
-            ),
-            0,
-        )
+            .filter(|node| node.presence.identity.is_none())
+            .map(|node| node.process)
+            .fold(self.process, Ord::min);
+        membership::found(hash(&founder), residents)
     }
 
     /// Changes to another site, and returns the document of the present one.
@@ -267,7 +262,7 @@ impl Site {
         // A single box of a larger site leaves its other rooms behind, unless it is all that is left of a building that gets new boxes.
         let brings_all = !own.has_saved && (!own.may_be_stray() || other.is_blank());
         let is_established = brings_all && own.is_established(other, self.time_us());
-        // Nodes that start together each found a site. Nobody has seen the addresses of those that yield at once.
+        // Nodes that start together may each found a site before they meet. Nobody has seen the addresses of those that yield at once.
         let is_fleeting = self
             .meeting
             .founded_at

@@ -84,7 +84,7 @@ impl Site {
         if !is_free || has_resident && !self.pending.is_disk_overdue(self.now) {
             return;
         }
-        let identity = self.presence.identity.unwrap_or(self.plain_identity());
+        let identity = self.presence.identity.unwrap_or(self.new_identity(0));
         self.journal = Some(Journal::for_new_file(&self.document, identity));
         self.set_identity(identity);
     }

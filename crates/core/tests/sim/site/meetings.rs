@@ -100,6 +100,23 @@ fn box_from_a_larger_site_stays_apart_until_it_is_told_to_join() {
 }
 
 #[test]
+fn new_boxes_that_have_met_are_one_site_however_soon_the_network_splits() {
+    for met_for_ms in (200..=2000).step_by(100) {
+        let mut world = World::new(met_for_ms);
+        let hosts = ["gym", "hall"].map(|name| world.add(name, true));
+        hosts.into_iter().for_each(|host| world.start(host));
+        world.run(met_for_ms * 1000);
+        carry(&mut world, 1, true);
+        world.edit(0, radio("jazz"));
+        world.edit(1, radio("news"));
+        carry(&mut world, 1, false);
+        for host in hosts {
+            assert_eq!(radios(&world, host), ["jazz", "news"], "{met_for_ms} ms");
+        }
+    }
+}
+
+#[test]
 fn one_command_makes_all_running_boxes_of_a_site_join() {
     let (mut world, cafe) = school_and_cafe(radio("cafe"));
     let alone = world.input(1, |site, now| site.join_other_site(now));
