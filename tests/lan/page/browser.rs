@@ -292,10 +292,13 @@ impl Browser {
         self.reload();
     }
 
-    /// Waits until the node has confirmed every command.
+    /// Waits until the node has confirmed every command. Only some controls show that theirs is pending, so the page's state is read too.
     #[track_caller]
     pub(crate) fn settle(&self) {
-        self.wait("!$('.pending')");
+        let store = "await import(new URL('model/store.js', $('#main').src))";
+        self.wait(&format!(
+            "!({store}).state.pending.length && !$('.pending')"
+        ));
     }
 }
 

@@ -11,6 +11,9 @@ use super::timetable::{add, choose_file};
 
 /// Keeps messages on the screen, so that a slow machine still reaches their Undo buttons.
 const KEEP_MESSAGES: &str = "const later = setTimeout; window.setTimeout = (run, ms, ...more) => ms >= 8000 ? 0 : later(run, ms, ...more)";
+/// Counts the requests to play as they are sent. The browser's own timings list a request only some time after its response.
+const COUNT_ENQUEUES: &str = "const send = fetch; window.enqueues = 0; \
+    window.fetch = (url, options) => (enqueues += String(url).endsWith('/enqueue'), send(url, options))";
 /// Begins the note of a form whose item has been changed.
 const CHANGED: &str = "Somebody else has just changed this to";
 
@@ -352,9 +355,10 @@ fn double_tap_sends_one_command() {
     let phone = &cafe.phones[0];
     phone.wait("(await fetch('/api/v1/playlists/save', { method: 'POST', body: new Blob(['{\"name\": \"Mix\", \"folder\": \"\"}']) })).ok");
     show(phone, "library/playlists/Mix", &[]);
+    phone.run(COUNT_ENQUEUES);
     phone.wait("$('#play') && ($('#play').click(), $('#play').click(), true)");
     phone.shows("#mini b", &["a"]);
+    phone.wait("$('.toast') && !$('.toast').textContent.startsWith('Starting')");
     phone.settle();
-    let sent = "return performance.getEntriesByType('resource').filter(({ name }) => name.endsWith('/enqueue')).length";
-    assert_eq!(phone.run(sent), 1);
+    assert_eq!(phone.run("return enqueues"), 1);
 }
