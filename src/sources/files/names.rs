@@ -95,6 +95,15 @@ pub(crate) fn has_scheme(text: &str) -> bool {
     })
 }
 
+/// Whether a text is a URL with which players refer to a file on a disk, a share or a phone.
+pub(crate) fn is_file_url(text: &str) -> bool {
+    text.split_once(':').is_some_and(|(scheme, _)| {
+        ["afp", "content", "file", "nfs", "sftp", "smb"]
+            .iter()
+            .any(|known| known.eq_ignore_ascii_case(scheme))
+    })
+}
+
 /// The path that `~` or `~/Music` stands for. `None` for any other text, and if the user has no home folder.
 pub(crate) fn in_home(text: &str) -> Option<PathBuf> {
     let rest = text.strip_prefix('~')?;

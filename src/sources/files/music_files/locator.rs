@@ -15,15 +15,13 @@ use super::listings::{Listings, Step, TAIL_NAMES};
 use super::words::{lacks_scheme, path_of_file_url, percent_decoded};
 use crate::base::address::address_of;
 use crate::base::error::music::MusicError;
-use crate::sources::files::names::{has_scheme, in_home};
+use crate::sources::files::names::{has_scheme, in_home, is_file_url};
 use crate::sources::files::playlists::Entry;
 use crate::sources::item::Item;
 use lanradio_media::text::decode;
 use lanradio_sys::shares;
 use lanradio_sys::system::files::path_of;
 
-/// Schemes with which players refer to files on a disk, a share or a phone.
-const FILE_SCHEMES: [&str; 6] = ["afp", "content", "file", "nfs", "sftp", "smb"];
 /// Only this many components at the end of a path are considered.
 const MAX_STEPS: usize = 32;
 
@@ -210,13 +208,8 @@ fn first_name(path: &str) -> &str {
 
 /// What follows the scheme of a URL that names a file, decoded.
 fn file_url_path(text: &str, page: &'static Encoding) -> Option<String> {
-    let (scheme, rest) = text.split_once(':')?;
-    let is_known = |known: &&str| known.eq_ignore_ascii_case(scheme);
-    let bytes = || percent_decode_str(rest).collect::<Vec<_>>();
-    FILE_SCHEMES
-        .iter()
-        .any(is_known)
-        .then(|| decode(&bytes(), page))
+    let (_, rest) = text.split_once(':').filter(|_| is_file_url(text))?;
+    Some(decode(&percent_decode_str(rest).collect::<Vec<_>>(), page))
 }
 
 /// A location for messages: `smb://ann:secret@nas/a.mp3` becomes `nas/a.mp3`.

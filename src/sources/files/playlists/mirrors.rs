@@ -8,7 +8,7 @@
 use std::path::Path;
 
 use super::{Draft, Entry, Kind, Length};
-use crate::sources::files::names::{has_scheme, is_music};
+use crate::sources::files::names::{has_scheme, is_file_url, is_music};
 
 /// A longer run of alike addresses is a collection and not one radio.
 const MAX_ADDRESSES: usize = 32;
@@ -43,7 +43,8 @@ pub(super) fn group(drafts: Vec<Draft>, kind: Kind) -> Vec<Entry> {
 fn are_alike(a: &Draft, b: &Draft) -> bool {
     let may_be_stream = |draft: &Draft| {
         let location = std::str::from_utf8(&draft.entry.location);
-        draft.length != Length::Finite && location.is_ok_and(has_scheme)
+        draft.length != Length::Finite
+            && location.is_ok_and(|text| has_scheme(text) && !is_file_url(text))
     };
     let are_endless = a.length == Length::Endless && b.length == Length::Endless;
     let name = |draft: &Draft| draft.entry.title.as_deref().map(station_words);

@@ -148,6 +148,9 @@ fn different_radios_and_files_stay_apart() {
         "[playlist]\nFile1=http://a/1\nLength1=180\nFile2=http://a/2\nLength2=200",
         "[playlist]\nFile1=http://a/1.mp3?k=1\nFile2=http://a/2.mp3?k=1",
         "[playlist]\nFile1=a\nFile2=b",
+        "[playlist]\nFile1=file:///Blue/01.mp3\nFile2=file:///Red/01.mp3",
+        "#EXTINF:-1,Intro\nsmb://nas/Blue/01.mp3\n#EXTINF:-1,Intro\nsmb://nas/Red/01.mp3",
+        "file:///Music/Blue\nfile:///Music/Red",
         "#EXTINF:60,Intro\nhttp://a/1\n#EXTINF:70,Intro\nhttp://a/2",
     ] {
         let entries = entries(list);
