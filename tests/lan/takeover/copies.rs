@@ -1,8 +1,11 @@
 //! Copying: everything that was copied before the sender died is played, and standbys copy from each other.
 
+use std::io::{self, Write};
+use std::thread;
+
 use testkit::{reference, wait_until};
 
-use crate::takeover::scene::{Roster, SENDER, Scene};
+use crate::takeover::scene::{GENEROUS_BUFFER, Roster, SENDER, Scene};
 use crate::takeover::song::Song;
 use crate::takeover::wire::Expected;
 
@@ -11,7 +14,16 @@ const AFTERMATH_BLOCKS: usize = 10;
 
 #[test]
 fn sender_killed_while_it_is_copied_leaves_what_was_copied() {
-    let mut scene = Scene::start(&Song::of(15), Roster::USUAL);
+    let song = Song::of(15);
+    // The last third never arrives, so no copy can be complete, however fast the machine is.
+    let wav = song.music.wav();
+    let (input, mut pipe) = io::pipe().unwrap();
+    let writer = thread::spawn(move || pipe.write_all(&wav[..wav.len() * 2 / 3]).map(|()| pipe));
+    let mut scene = Scene::sent_by(&song, Roster::USUAL, |lan| {
+        let arguments = [&["send", "-"], &GENEROUS_BUFFER[..]].concat();
+        lan.start_with(SENDER, "sender", &arguments, |send| _ = send.stdin(input))
+    });
+    let _open_pipe = writer.join().unwrap().unwrap();
     for host in scene.standbys() {
         scene.nodes[host].wait_event("replica");
     }
@@ -28,17 +40,13 @@ fn sender_killed_while_it_is_copied_leaves_what_was_copied() {
         assert!(wire.len() as u64 >= held, "sent {}: {copy}", wire.len());
     }
     let sent = wire.blocks();
-    let (reason, aftermath) = if sent.len() == scene.song.payloads.len() {
-        ("ended", 0)
-    } else {
-        ("source_lost", AFTERMATH_BLOCKS)
-    };
     for host in scene.listeners() {
         let (heard, name) = (scene.heard(host), format!("host {host}"));
         let (music, extra) = heard.split_at(sent.len().min(heard.len()));
         reference::assert_same(music, &sent, &name);
-        assert!(extra.len() <= aftermath, "{name}: {} extra", extra.len());
-        assert_eq!(scene.off_air(host), reason, "{name}");
+        let extra = extra.len();
+        assert!(extra <= AFTERMATH_BLOCKS, "{name}: {extra} extra");
+        assert_eq!(scene.off_air(host), "source_lost", "{name}");
     }
 }
 

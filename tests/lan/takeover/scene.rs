@@ -80,15 +80,26 @@ impl Scene {
 
     /// Starts a station with exactly these flags for `send`: figures are about the buffer that users have.
     pub(crate) fn measured(song: &Arc<Song>, roster: Roster, flags: &[&str]) -> Scene {
+        Scene::sent_by(song, roster, |lan| {
+            let path = song.save(lan, "song");
+            lan.start(SENDER, "sender", &[&["send"], flags, &[&path]].concat())
+        })
+    }
+
+    /// Starts a station whose sender `send` starts on [`SENDER`], once the listeners are ready.
+    pub(crate) fn sent_by(
+        song: &Arc<Song>,
+        roster: Roster,
+        send: impl FnOnce(&Lan) -> Process,
+    ) -> Scene {
         let observer = 1 + roster.standbys + roster.plain;
         let lan = Lan::new(observer + 1 + roster.spare);
-        let path = song.save(&lan, "song");
         let listeners: Vec<_> = (1..observer)
             .map(|host| listen(&lan, host, roster))
             .collect();
         listeners.iter().for_each(Process::wait_joined);
         let observer = Capture::at(&lan.hosts[observer]);
-        let mut nodes = vec![lan.start(SENDER, "sender", &[&["send"], flags, &[&path]].concat())];
+        let mut nodes = vec![send(&lan)];
         nodes.extend(listeners);
         wait_until("the first frame", || observer.media_count() > 0);
         Scene {
