@@ -224,11 +224,15 @@ def test_volume_steps_are_even_in_loudness_and_undo_each_other(ha, building):
         ha.act("volume_down", hall.player)
         ha.expect(hall.player, volume_level=low / 100)
 
-    set_volume(150)
-    ha.act("volume_up", hall.player)
-    assert hall.room("hall")["volume_percent"] == 150
-    ha.act("volume_down", hall.player)
-    assert hall.room("hall")["volume_percent"] == 120
+    hall.post("site/max-volume", percent=200)
+    try:
+        set_volume(150)
+        ha.act("volume_up", hall.player)
+        assert hall.room("hall")["volume_percent"] == 150
+        ha.act("volume_down", hall.player)
+        assert hall.room("hall")["volume_percent"] == 120
+    finally:
+        hall.post("site/max-volume", percent=100)
 
 
 def test_room_returns_to_its_source_when_switched_on(ha, building):
