@@ -271,6 +271,14 @@ class Building:
                 for box in self.boxes
             )
         )
+        # A node's datagrams follow the new key up to a second after its web server.
+        until(self._answers_commands)
+
+    def _answers_commands(self):
+        try:
+            return self.kitchen.lanradio("rooms", "--expect", str(len(self.boxes)))
+        except subprocess.CalledProcessError:
+            return False
 
     def power_on(self):
         """Start the boxes that are off, and wait until all agree on the site."""
