@@ -271,7 +271,7 @@ class Building:
                 for box in self.boxes
             )
         )
-        # A node's datagrams follow the new key up to a second after its web server.
+        # A node signs datagrams with the old key for up to a second longer.
         until(self._answers_commands)
 
     def _answers_commands(self):

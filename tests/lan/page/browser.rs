@@ -292,7 +292,7 @@ impl Browser {
         self.reload();
     }
 
-    /// Waits until the node has confirmed every command. Only some controls show that theirs is pending, so the page's state is read too.
+    /// Waits until the node has confirmed every command. Not every pending command is visible, so this also reads the page's state.
     #[track_caller]
     pub(crate) fn settle(&self) {
         let store = "await import(new URL('model/store.js', $('#main').src))";

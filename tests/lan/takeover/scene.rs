@@ -86,7 +86,7 @@ impl Scene {
         })
     }
 
-    /// Starts a station whose sender `send` starts on [`SENDER`], once the listeners are ready.
+    /// Starts the listeners, and then calls `send`, which must start the sender on [`SENDER`].
     pub(crate) fn sent_by(
         song: &Arc<Song>,
         roster: Roster,

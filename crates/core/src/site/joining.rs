@@ -147,7 +147,7 @@ impl Site {
     }
 
     /// The identity of a new site. Nodes that have heard each other choose the same id, so they are one site even if the network
-    /// splits before they hear of the choice.
+    /// splits before they have exchanged ids.
     pub(super) fn new_identity(&self, residents: u16) -> Identity {
         let founder = self
             .neighbours()
