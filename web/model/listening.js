@@ -150,7 +150,8 @@ async function readTime(own, decoder) {
 
 /** @param {Player} player */
 async function fetchSound(player) {
-  const response = await fetchOnce(get('sound', { station: player.station, from: player.wanted }), { timeoutMs: PROBE_MS });
+  const request = get('sound', { station: player.station, from: player.wanted, notice_ms: player.noticeMs });
+  const response = await fetchOnce(request, { timeoutMs: PROBE_MS });
   if (player.handleSound(new DataView(await response.arrayBuffer()))) await fetchSound(player);
   if (player.lagMs !== state.listening?.lagMs) report();
 }

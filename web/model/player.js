@@ -2,6 +2,7 @@
 //
 // Each packet becomes a buffer of its own, because an AudioWorklet and WebCodecs would need HTTPS.
 
+import { now } from './browser.js';
 import { CardClock, StationClock } from './clocks.js';
 
 /** @typedef {{ decodeFrame(packet: Uint8Array): { channelData: Float32Array[], samplesDecoded: number }, free(): void }} Decoder */
@@ -16,6 +17,8 @@ const NUDGE = 0.001 * RATE;
 const JUMP = 0.008 * RATE;
 /** Packets must arrive this long before the card needs them, because they are fetched and scheduled only every few slots. */
 const LEAST_AHEAD_MS = 120;
+/** From a change of the queue until its sound is scheduled: an event, two requests and a timer. */
+const REACTION_MS = 60;
 
 /** The playback of one station. */
 export class Player {
@@ -54,6 +57,13 @@ export class Player {
   /** The first sample of the card that can still be changed. */
   get #soonest() {
     return this.context.currentTime * RATE + NOTICE;
+  }
+
+  /** How long after a skip the new sound can be heard here. A Bluetooth headset needs longer than the rooms. */
+  get noticeMs() {
+    if (!this.#card.isSettled) return undefined;
+    const soonestMs = this.#zeroMs + (this.#soonest * 1000) / RATE - this.lagMs;
+    return Math.max(0, Math.ceil(soonestMs - (now() + this.clock.offsetMs) + REACTION_MS));
   }
 
   /**

@@ -6,10 +6,12 @@ import { test } from 'node:test';
 import { handleQueueChange, startListening, toggleListening } from '../model/listening.js';
 
 const SLOT_MS = 20;
-/** A skip replaces the sound from this many slots after the one that is heard. */
+/** A skip replaces the sound from this many slots after the one that is heard, unless the page asks for more. */
 const NOTICE_SLOTS = 9;
 
 let clockMs = 1000;
+let latencyS = 0;
+let askedSlots = 0;
 /** @type {{ at: number, run: () => void }[]} */
 let timers = [];
 /** The first slot of each song. A packet is the number of its song, and the plan's number is that of the last. */
@@ -20,7 +22,7 @@ const heardSlot = () => Math.floor(clockMs / SLOT_MS);
 
 class Card {
   state = 'running';
-  outputLatency = 0.08;
+  outputLatency = latencyS;
   get currentTime() {
     return clockMs / 1000;
   }
@@ -63,6 +65,7 @@ class OpusDecoder {
 async function respond(url) {
   const { pathname, searchParams } = new URL(url, location.origin);
   if (pathname.endsWith('/time')) return new Response(JSON.stringify({ station: '1', heard_us: clockMs * 1000 }));
+  askedSlots = Math.ceil(Number(searchParams.get('notice_ms')) / SLOT_MS);
   const first = Number(searchParams.get('from')) || heardSlot();
   const slots = Array.from({ length: Math.max(0, heardSlot() + 200 - first) }, (_, n) => first + n);
   const bytes = new Uint8Array([...Array(16), ...slots.flatMap(slot => [0, 1, songs.filter(start => start <= slot).length])]);
@@ -92,14 +95,15 @@ async function pass(ms) {
   }
 }
 
-test('a song that somebody skips to is heard from its first slot, even if only the change before it had an event', async () => {
+/** Skips six times, and checks that each song is heard from its first slot. */
+async function skipWhileListening() {
   await startListening();
   await pass(1000);
   for (const heldBackMs of [0, 0, 0, 30, 60, 90]) {
     await pass(590);
     if (heldBackMs) handleQueueChange();
     await pass(heldBackMs);
-    const cut = heardSlot() + NOTICE_SLOTS;
+    const cut = heardSlot() + Math.max(NOTICE_SLOTS, askedSlots);
     const song = songs.push(cut);
     if (!heldBackMs) handleQueueChange();
     await pass(500);
@@ -107,4 +111,15 @@ test('a song that somebody skips to is heard from its first slot, even if only t
     assert.deepEqual(around, [...Array(5).fill(song - 1), ...Array(15).fill(song)]);
   }
   toggleListening();
+}
+
+test('a song that somebody skips to is heard from its first slot, even if only the change before it had an event', async () => {
+  latencyS = 0.08;
+  await skipWhileListening();
+  assert.ok(askedSlots <= NOTICE_SLOTS);
+});
+
+test('a page with a Bluetooth headset asks for enough notice to lose no note', async () => {
+  latencyS = 0.26;
+  await skipWhileListening();
 });

@@ -47,7 +47,7 @@ impl OggStream {
         loop {
             let request = GetOnAir {
                 from: self.next,
-                ahead: 0,
+                ..GetOnAir::default()
             };
             let on_air = self.node.call(request, self.client, TIMEOUT).await.ok()?;
             let now = Clock::new().now();

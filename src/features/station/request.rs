@@ -1,6 +1,7 @@
 //! The requests about a node's own station, and their responses.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
@@ -167,6 +168,8 @@ pub struct GetOnAir {
     pub from: Option<(StationId, Slot)>,
     /// How many slots beyond the playing one to include, as far as their frames are known.
     pub ahead: u64,
+    /// The notice of a cut that the client needs, if it plays in sync.
+    pub notice: Duration,
 }
 
 impl Request for GetOnAir {

@@ -116,6 +116,8 @@ pub struct Engine {
     is_bridge: bool,
     /// Its room has an amplifier that has to be switched on.
     is_amplifier_off: bool,
+    /// The longest notice of a cut that a browser has stated here, and until when that counts.
+    browser_notice: (Duration, Instant),
     /// Packets of rival leaders, which the player gets if the node switches to one.
     held: Held,
     askers: Askers,
@@ -154,6 +156,7 @@ impl Engine {
             plays: config.player.is_some(),
             is_bridge: false,
             is_amplifier_off: false,
+            browser_notice: (Duration::ZERO, now),
             held: Held::default(),
             askers: Askers::default(),
             locked: locked::Locked::default(),

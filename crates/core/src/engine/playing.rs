@@ -19,6 +19,8 @@ use lanradio_wire::{FrameIndex, StationId};
 
 /// The most packets that are held. A node decides within 200 ms, which is ten packets for each rival.
 const HELD_LIMIT: usize = 64;
+/// How long a browser's notice counts. A hidden page asks for sound only about once a second.
+const BROWSER_NOTICE_FOR: Duration = Duration::from_secs(5);
 
 /// Packets of rival leaders, with their arrival times, oldest first.
 #[derive(Debug, Default)]
@@ -117,6 +119,15 @@ impl Engine {
         }
     }
 
+    /// Takes the notice of a cut that a browser needs, which plays in sync from this node.
+    pub fn handle_browser_notice(&mut self, notice: Duration, now: Instant) {
+        let (longest, until) = self.browser_notice;
+        if notice >= longest || now >= until {
+            self.browser_notice = (notice, now + BROWSER_NOTICE_FOR);
+            self.update_notice();
+        }
+    }
+
     /// Tells the node how much notice it needs of a cut.
     pub(super) fn update_notice(&mut self) {
         // A bridge does not know the rooms behind it, and a room that polls hears no Hush.
@@ -132,7 +143,13 @@ impl Engine {
         } else {
             Some(Duration::ZERO)
         };
-        self.node.set_notice(notice);
+        let (of_browser, until) = self.browser_notice;
+        let least = if self.now < until {
+            of_browser
+        } else {
+            Duration::ZERO
+        };
+        self.node.set_notice(notice.map(|own| own.max(least)));
     }
 
     /// Makes the player mute or drop frames that the leader has already sent.

@@ -208,6 +208,24 @@ fn slow_room_delays_the_cut_and_loses_no_note() {
 }
 
 #[test]
+fn slow_browser_delays_the_cut_only_while_it_listens() {
+    let mut world = station(&[3_000; 3], 1);
+    for _ in 0..4 {
+        let now = world.hosts[ROOM].clock.local(world.now_us);
+        for notice_ms in [340, 100] {
+            let engine = &mut world.hosts[ROOM].engine;
+            engine.handle_browser_notice(Duration::from_millis(notice_ms), now);
+        }
+        world.run_for(SECOND);
+    }
+    let songs = [1, 2].map(|song| (name(world.track(song)), 0));
+    let us = time_to_hear(&mut world, Change::Next(None), songs[0]);
+    assert!((340_000..400_000).contains(&us), "{us}");
+    world.run_for(8 * SECOND);
+    assert!(time_to_hear(&mut world, Change::Next(None), songs[1]) < QUICK_US);
+}
+
+#[test]
 fn room_that_has_just_joined_loses_no_note() {
     let mut world = station(&[3_000; 2], 1);
     let newcomer = world.add_listener(false);

@@ -35,7 +35,10 @@ impl Member {
             StationCall::MayUpload(call) => call.respond(|_| answers::may_upload(view)),
             StationCall::MayAnnounce(call) => call.respond(|_| Ok(())),
             StationCall::GetMetrics(call) => call.respond(|_| Ok(self.metrics(now))),
-            StationCall::GetOnAir(call) => call.respond(|request| Ok(self.on_air(request, now))),
+            StationCall::GetOnAir(call) => call.respond(|request| {
+                self.engine.handle_browser_notice(request.notice, now);
+                Ok(self.on_air(request, now))
+            }),
             StationCall::Propose(call) => {
                 call.respond(|request| self.accept_proposal(request, now))
             }

@@ -1,5 +1,7 @@
 //! The routes by which the web page plays in sync: it fetches packets ahead of time, and reads the station clock.
 
+use std::time::Duration;
+
 use axum::Router;
 use axum::extract::Query;
 use axum::response::IntoResponse;
@@ -59,6 +61,8 @@ struct SoundQuery {
     station: Option<String>,
     /// The first slot to send, if that station is still on air.
     from: Option<u64>,
+    /// How long the client takes to play changed sound. For the next few seconds, a skip leaves it that time, up to the station's buffer.
+    notice_ms: Option<u32>,
 }
 
 /// `GET /api/v1/sound?station=ID&from=SLOT`. The response is big-endian: station (u32), plan (u32), first slot (u64), and then each packet
@@ -71,6 +75,7 @@ async fn sound(client: RouteClient, Query(query): Query<SoundQuery>) -> HttpResu
     let request = GetOnAir {
         from: station.zip(query.from.map(Slot)),
         ahead: u64::MAX,
+        notice: Duration::from_millis(query.notice_ms.unwrap_or(0).into()),
     };
     let on_air = client.call(request).await?.ok_or(RequestError::NoStation)?;
     let mut bytes = Vec::from(on_air.station.0.to_be_bytes());
