@@ -7,6 +7,7 @@ import { command } from './commands.js';
 import { fetchOnce, Refusal } from './node.js';
 import { post, postFile } from './requests.js';
 import { state } from './store.js';
+import { warningsOf } from './text.js';
 
 /** How long the node may take to answer, once it has the recording. */
 const UPLOAD_MS = 300000;
@@ -22,7 +23,7 @@ export async function announce(file, parameters) {
     const sent = await response.json();
     if ('error' in sent) return sent.error;
     if (state.site.timetable?.alarm) return `Sent ${file.name}, but the emergency alarm silences all announcements.`;
-    const notes = 'rooms' in sent ? [`It will play in: ${sent.rooms.join(', ')}`, ...sent.warnings] : ['It will play next'];
+    const notes = 'rooms' in sent ? [`It will play in: ${sent.rooms.join(', ')}`, ...warningsOf(sent)] : ['It will play next'];
     return `Sent ${file.name}. ${notes.join('. ')}.`;
   } catch (error) {
     return error instanceof Refusal ? error.message : 'The connection was lost. Choose the recording again.';

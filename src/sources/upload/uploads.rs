@@ -97,6 +97,8 @@ pub enum Progress {
         /// The rooms that will play it.
         rooms: Vec<String>,
         /// A warning for each addressed speaker that will not play it.
+        #[serde(flatten, with = "crate::api::plain::warnings")]
+        #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
         warnings: Vec<String>,
     },
     /// The last line for a song.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::output::{Peer, Receipt};
 use crate::site::{Refusal, SpeakerView, View};
+use lanradio_wire::site::Channel;
 use lanradio_wire::site::clip::Outcome;
 
 /// The rooms that a clip is for, as the user names them.
@@ -101,10 +102,13 @@ impl Audience {
             .flat_map(|room| room.iter().map(|speaker| (speaker, room.len())));
         let warnings = speakers.filter_map(|(speaker, count)| {
             let trouble = trouble(speaker, receipts)?;
-            Some(match count {
-                1 => format!("{} {trouble}", speaker.name),
-                _ => format!("{} (speaker {}) {trouble}", speaker.name, speaker.info.id),
-            })
+            let which = match speaker.info.channel {
+                _ if count == 1 => "",
+                Channel::Left => " (left speaker)",
+                Channel::Right => " (right speaker)",
+                Channel::Stereo | Channel::Mono => " (one of its speakers)",
+            };
+            Some(format!("{}{which} {trouble}", speaker.name))
         });
         warnings.collect()
     }
@@ -284,7 +288,7 @@ mod tests {
         };
         let warnings = audience(&[]).unwrap().warnings(&[played(1), silent]);
         let expected = [
-            "Pair (speaker 0000000000000002) does not answer",
+            "Pair (one of its speakers) does not answer",
             "Down is offline",
         ];
         assert_eq!(warnings.len(), expected.len());
