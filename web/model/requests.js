@@ -80,7 +80,7 @@ export const guarded = (request, revision) => ({ ...request, body: { ...request.
  */
 export const withoutAsking = request =>
   request.file
-    ? { ...request, path: request.path.replace(/&ask_first$/, '') }
+    ? { ...request, path: request.path.replace(/[?&]ask_first$/, '') }
     : { ...request, body: { ...request.body, ask_first: false } };
 
 /**

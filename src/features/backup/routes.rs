@@ -14,7 +14,7 @@ use super::file::{self, MAX_BACKUP_BYTES};
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
-use crate::api::http::arguments::check_query;
+use crate::api::http::arguments::{check_query, fields_of};
 use crate::api::http::body::{command_number, json_body};
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{HttpResult, JSON, content, json};
@@ -22,6 +22,7 @@ use crate::api::request::Done;
 use crate::features::library::service::{Input, SiteLibrary};
 use crate::features::site::report::Room;
 use crate::features::site::request::{EditSite, ExportSite, GetSite};
+use crate::features::station::routes::upload::is_on;
 use crate::features::timetable::request::{GetRecordings, GetSituation, RestoreSounds};
 use crate::reporting::monitor::problem::{Code, list};
 use lanradio_core::site::{Edit, Saved};
@@ -43,6 +44,14 @@ pub(super) struct ExportQuery {
     /// Leave the radios' logins encrypted with the site's passphrase.
     #[serde(default)]
     pub(super) sealed: bool,
+}
+
+/// The query of [`IMPORT`].
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ImportQuery {
+    /// Answers `needs_confirmation` instead of making every phone a guest, unless it is `0`, `false`, `no` or `off`.
+    ask_first: Option<String>,
 }
 
 /// The response to an import.
@@ -83,6 +92,7 @@ pub(crate) fn describe(api: &mut Description) {
         .query::<ExportQuery>()
         .json::<file::Backup>();
     api.post(&IMPORT.path, "Restore a backup")
+        .query::<ImportQuery>()
         .body::<file::Backup>()
         .json::<Restored>();
 }
@@ -113,12 +123,13 @@ async fn export(
 
 async fn import(
     client: RouteClient,
+    Query(query): Query<ImportQuery>,
     Extension(library): Extension<SiteLibrary>,
     uri: Uri,
     headers: HeaderMap,
     body: Body,
 ) -> HttpResult {
-    check_query(&uri, &[], &[])?;
+    check_query(&uri, fields_of::<ImportQuery>(), &[])?;
     // This checks the client's rights before its file is read, and waits until a node that is starting knows its site.
     let has_timetable = sounds_of(&client).await?.is_some();
     let turn = take_turn().await?;
@@ -143,9 +154,9 @@ async fn import(
     if !backup.songs.is_empty() && !library.send(Input::Restored(backup.songs)) {
         return Err(RequestError::NoLibrary);
     }
-    let number = command_number(None)?;
-    let edit = Edit::Import(backup.values);
-    let done = client.call(EditSite::new(number, edit)).await?;
+    let mut edit = EditSite::new(command_number(None)?, Edit::Import(backup.values));
+    edit.guard.asks_first = is_on(query.ask_first.as_deref());
+    let done = client.call(edit).await?;
     if !backup.sounds.is_empty() {
         let unstored = client.call(RestoreSounds(backup.sounds)).await?;
         missing.extend(list(unstored.iter().map(String::as_str)).map(|names| {

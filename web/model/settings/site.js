@@ -8,6 +8,7 @@
 import { command } from '../commands.js';
 import { confirmChange, press, submit } from '../edits.js';
 import { download, upload } from '../files.js';
+import { sendAsking } from '../questions.js';
 import { get, post, postFile } from '../requests.js';
 import { offlineSpeakers } from '../rooms.js';
 import { notify, state } from '../store.js';
@@ -163,12 +164,5 @@ export async function backUp() {
   return Object.values(backup.left_out ?? {}).map(({ note }) => String(note));
 }
 
-/**
- * Resolves to the node's notes on what is still missing.
- * @param {File} file
- */
-export async function restore(file) {
-  const response = await upload(postFile('site/import', file));
-  confirmChange('Restored the backup', response);
-  return response.missing;
-}
+/** @param {File} file */
+export const restore = file => sendAsking(postFile('site/import', file, { ask_first: '' }), upload);

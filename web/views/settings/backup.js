@@ -1,5 +1,6 @@
 // Downloading and restoring a backup, and the lists of what either one lacks.
 
+import { confirmChange } from '../../model/edits.js';
 import { backUp, restore } from '../../model/settings/site.js';
 import { html, useState } from '../../vendor.js';
 import { fileField } from '../fields.js';
@@ -26,8 +27,10 @@ function RestoreForm() {
   const [file, setFile] = useState(/** @type {File | null} */ (null));
   const submit = async () => {
     if (!file) return false;
-    showNotes('Restored the backup', 'What is still missing:', await restore(file));
-    return true;
+    const response = await restore(file);
+    // Opening a sheet clears the message, so the notes come first.
+    showNotes('Restored the backup', 'What is still missing:', response.missing);
+    return confirmChange('Restored the backup', response);
   };
   return html`<${Form} verb="Restore" submit=${submit}>
     ${fileField('Backup file', '.json,application/json', setFile)}

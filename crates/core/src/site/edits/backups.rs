@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Context, Editor};
 use crate::site::document::{self, Document, ESSENTIAL, TIMETABLE_TABLES};
+use crate::site::guests::Guests;
 use crate::site::origins::{self, ADDRESSES};
 use crate::site::refusal::Refusal;
 use crate::site::saved::{self, Saved};
@@ -118,6 +119,7 @@ impl Editor<'_> {
         }
         let limit = Key::new(schema::SETTINGS, schema::SITE, schema::MAX);
         let mut backed_up = document_of(&values);
+        self.note_guests(Guests::of(&backed_up).is_on, cx);
         if backed_up.value(&limit).is_none() {
             schema::keep_loud_rooms(&mut backed_up);
             values.extend(backed_up.value(&limit).cloned().map(|value| (limit, value)));

@@ -193,9 +193,7 @@ pub(super) fn effect(
             editor.set_setting(schema::MAX, Some(number(percent.unwrap_or(MAX_VOLUME))))
         }
         Edit::Guests(mode) => {
-            if mode != GuestMode::Off && cx.keys.is_none() && !Guests::of(document).is_on {
-                editor.effect.side_effects.push(ALL_ARE_GUESTS.into());
-            }
+            editor.note_guests(mode != GuestMode::Off, cx);
             editor.effect.changes = mode.changes();
             editor.target_all();
         }
@@ -262,6 +260,13 @@ impl<'a> Editor<'a> {
             tunings: RoomTunings::of(document),
             vacancies: Vacancies::of(document, view),
             effect: Effect::default(),
+        }
+    }
+
+    /// Notes the side effect of an edit after which guests `are_on`, if it has one.
+    fn note_guests(&mut self, are_on: bool, cx: &Context<'_>) {
+        if are_on && cx.keys.is_none() && !Guests::of(self.document).is_on {
+            self.effect.side_effects.push(ALL_ARE_GUESTS.into());
         }
     }
 

@@ -1,7 +1,7 @@
 //! Edits that carry a revision or ask first, and those that name an entry of a playlist.
 
 use lanradio_core::site::SavedEdit::*;
-use lanradio_core::site::{Change, Edit, Guard, GuestMode, Radio, Refusal};
+use lanradio_core::site::{Change, Edit, Guard, GuestMode, Radio, Refusal, backup};
 
 use super::disk::Health;
 use super::world::{SECOND, World};
@@ -128,6 +128,18 @@ fn edit_that_would_replace_or_merge_something_asks_first() {
         assert_eq!(world.site(0).document().digest(), digest);
         edit(&mut world, 0, risky, Guard::default()).unwrap();
     }
+}
+
+#[test]
+fn restore_asks_first_if_it_would_make_every_phone_a_guest() {
+    let mut world = World::of(&["bar"]);
+    world.edit(0, Edit::Guests(GuestMode::Wishes));
+    let restore = Edit::Import(backup(world.site(0).document()));
+    edit(&mut world, 0, restore.clone(), ASKING).unwrap();
+    world.edit(0, Edit::Guests(GuestMode::Off));
+    let refusal = edit(&mut world, 0, restore.clone(), ASKING).unwrap_err();
+    assert!(refusal.to_string().contains("every phone becomes a guest"));
+    edit(&mut world, 0, restore, Guard::default()).unwrap();
 }
 
 #[test]
