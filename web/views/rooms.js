@@ -74,7 +74,7 @@ function roomRow(room) {
 function transport(station, rooms) {
   /** @type {(name: 'play' | 'pause' | 'skip', label: string, route: 'resume' | 'pause' | 'next') => unknown} */
   const control = (name, label, route) => {
-    const request = toStation(post(route), station);
+    const request = toStation(route === 'next' ? post(route, { song: station.now_playing?.id }) : post(route), station);
     const send = () => command(request, { lane: `transport ${station.name}` });
     return iconButton(name, `${label}, ${rooms}`, send, { class: pendingIf(change => change.path === request.path) });
   };
@@ -107,6 +107,7 @@ function stationCard(site, station) {
   const { name, on_air: isOnAir, now_playing: song } = station;
   const [label, rooms] = [stationLabel(name, site), roomsOn(name, site)];
   const volume = isStaff() && rooms.filter(room => room.online).length > 1 && volumeOfStation(site, station);
+  const status = station.paused ? 'Paused' : song && !song.advancing && 'Loading…';
   const open = () => {
     chooseStation(name);
     go('playing');
@@ -115,7 +116,7 @@ function stationCard(site, station) {
     <header>
       <button type="button" class="body" title="Open the queue" onClick=${open}>
         ${cover(song?.duration_ms ? 'song' : 'radio', song?.album || song?.title || '', song?.cover)}
-        ${isOnAir ? words(song?.title || 'On air', dotted(station.paused && 'Paused', song?.artist)) : words('Nothing is playing', '')}
+        ${isOnAir ? words(song?.title || 'On air', dotted(status, song?.artist)) : words('Nothing is playing', '')}
       </button>
       ${isControllable(station) && transport(station, label)}
     </header>

@@ -117,6 +117,7 @@ pub(crate) fn current(node: &Node, artwork: &ArtworkIndex) -> Current {
             album: text(&entry.label.album),
             artwork: artwork.song_of(entry),
             duration_ms: entry.expected_frames().map(ms),
+            id: Some(id.into()),
             ..song::Song::default()
         }),
         OnAir::Live => live_song(node).map(|live| song::Song {

@@ -158,6 +158,7 @@ mod tests {
             position_ms: MAX_SONG_MS,
             is_advancing: true,
             duration_ms: Some(MAX_SONG_MS),
+            id: Some(TrackId([7; 16])),
         };
         (listing, song)
     }

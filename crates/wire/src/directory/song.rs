@@ -45,6 +45,9 @@ pub struct Song {
     /// Its length; `None` for a radio and for live sound.
     #[n(6)]
     pub duration_ms: Option<u64>,
+    /// Its id in the queue; `None` for live sound.
+    #[n(7)]
+    pub id: Option<TrackId>,
 }
 
 impl Current {

@@ -23,6 +23,8 @@ pub(crate) const ARTWORK_AT: Endpoint<(), ()> = Endpoint::new(
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct NowPlaying {
+    /// The song's id in the queue; `None` for live sound.
+    pub id: Option<String>,
     /// The title; may be empty.
     pub title: String,
     /// The artist; may be empty.
@@ -49,6 +51,7 @@ impl NowPlaying {
         match current {
             Current::Nothing => None,
             Current::Song(song) => Some(NowPlaying {
+                id: song.id.map(|id| id.to_string()),
                 title: sanitize(&song.title),
                 artist: sanitize(&song.artist),
                 album: sanitize(&song.album),
