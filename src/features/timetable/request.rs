@@ -13,7 +13,7 @@ use crate::api::calls::calls;
 use crate::api::request::Request;
 use crate::features::library::request::Added;
 use crate::sources::upload::spool::Spool;
-use lanradio_core::site::Guard;
+use lanradio_core::site::{ChangeId, Guard};
 use lanradio_timetable::bells::Entry;
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Edit, Rule, RuleId, SoundId, Timetable};
@@ -194,6 +194,8 @@ pub struct AddSound {
     pub name: String,
     /// Whether it replaces an existing sound with that name.
     pub replaces: bool,
+    /// The conditions of the edit that lists it.
+    pub guard: Guard,
 }
 
 impl Request for AddSound {
@@ -210,6 +212,9 @@ pub struct AddedSound {
     pub name: String,
     /// Its length.
     pub duration_ms: u64,
+    /// The id by which `POST /api/v1/site/undo` takes the change back; `None` if the timetable had this sound already.
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub change: Option<ChangeId>,
 }
 
 /// The file of a sound, for another node.

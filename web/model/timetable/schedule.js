@@ -148,13 +148,12 @@ export async function setTime() {
 }
 
 /**
- * Resolves to the name that the sound got.
+ * The response has the name that the sound got.
  * @param {File} file
- * @param {string} [replaced] The name of a sound.
- * @returns {Promise<string>}
+ * @param {{ name: string, revision: number }} [replaced]
  */
-export const addSound = async (file, replaced) =>
-  (await upload(postFile('schedule/sounds', file, replaced ? { name: replaced, replace: '' } : { name: file.name }))).name;
+export const addSound = (file, replaced) =>
+  upload(postFile('schedule/sounds', file, replaced ? { ...replaced, replace: '' } : { name: file.name }));
 
 /** @type {(name: string, revision: number) => Promise<boolean>} */
 export const removeSound = (name, revision) => press(post('schedule/remove-sound', { name }), `Removed “${name}”`, revision);

@@ -60,7 +60,7 @@ export function SoundField({ label = 'Sound', sounds, value, set }) {
   const send = async (/** @type {File[]} */ [file]) => {
     setStatus({ isBusy: true, note: `Uploading ${file.name}…` });
     try {
-      const name = await addSound(file);
+      const { name } = await addSound(file);
       setAdded(added => [...added, name]);
       set(name);
       setStatus({ isBusy: false, note: `Uploaded ${name}.` });

@@ -2,6 +2,7 @@
 
 /** @import { Schedule, Sound } from '../../model/timetable/types.js' */
 
+import { confirmChange } from '../../model/edits.js';
 import { get } from '../../model/requests.js';
 import { notify, state } from '../../model/store.js';
 import { duration } from '../../model/text.js';
@@ -41,12 +42,12 @@ function ZoneForm({ schedule }) {
 
 /**
  * @param {File} file
- * @param {string} [replaced]
+ * @param {{ name: string, revision: number }} [replaced]
  */
 function sendSound(file, replaced) {
   notify(`Uploading ${file.name}…`);
   addSound(file, replaced).then(
-    name => notify(`${replaced ? 'Replaced' : 'Added'} “${name}”`),
+    response => confirmChange(`${replaced ? 'Replaced' : 'Added'} “${response.name}”`, response),
     error => notify(error.message),
   );
 }
@@ -64,7 +65,7 @@ function Sounds({ schedule }) {
         ${words(name, built_in ? 'Built in' : duration(Math.max(1000, duration_ms ?? 0)))}
         ${
           !built_in && [
-            fileButton('Replace', ([file]) => sendSound(file, name), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
+            fileButton('Replace', ([file]) => sendSound(file, { name, revision }), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
             iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
           ]
         }

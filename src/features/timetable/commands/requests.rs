@@ -52,6 +52,7 @@ pub(super) fn upload_sound(
     let query = SoundQuery {
         name: name.into(),
         replace: replaces.then(|| "1".into()),
+        revision: None,
     };
     Ok(client
         .upload(SOUNDS, &query, read(file, MAX_SOUND_FILE_BYTES)?)?

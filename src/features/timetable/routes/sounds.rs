@@ -16,6 +16,7 @@ use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::error::RequestError;
 use crate::api::http::arguments::{check_query, fields_of};
+use crate::api::http::body::command_number;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::{BLOCKS, HttpResult, content, json};
 #[cfg(test)]
@@ -25,6 +26,7 @@ use crate::features::timetable::request::{
     AddSound, AddedSound, GetSound, MAX_SOUND_FILE_BYTES, MayAddSound,
 };
 use crate::sources::upload::receiving::{name_of, refuse};
+use lanradio_core::site::Guard;
 
 /// The timeout for storing a sound. It allows a small computer to encode a minute of sound, and another node to copy it.
 const STORE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -42,6 +44,8 @@ pub(crate) struct SoundQuery {
     pub(crate) name: String,
     /// Replaces the sound of this name, unless it is `0`, `false`, `no` or `off`.
     pub(crate) replace: Option<String>,
+    /// The site's `revision` when the client chose the sound to replace. If that has been changed since, the answer is `stale_revision`.
+    pub(crate) revision: Option<u64>,
 }
 
 pub(super) fn routes() -> Router {
@@ -101,6 +105,11 @@ async fn store(
         file: Box::new(file),
         name,
         replaces: is_on(query.replace.as_deref()),
+        guard: Guard {
+            revision: query.revision,
+            asks_first: false,
+            command: Some(command_number(None)?),
+        },
     };
     client
         .node()

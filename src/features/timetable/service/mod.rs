@@ -248,7 +248,8 @@ impl TimetableService {
                 .entry_for(&upload, &self.table)
                 .and_then(|sound| {
                     if self.table.sound(&sound.name) != Some(&sound) {
-                        self.edit(lanradio_timetable::Edit::PutSound(sound.clone()), cx)?;
+                        let edit = lanradio_timetable::Edit::PutSound(sound.clone());
+                        self.edit(edit, upload.guard, cx)?;
                     }
                     Ok(sound)
                 });
@@ -261,7 +262,7 @@ impl TimetableService {
                     &mut self.outputs,
                 );
             }
-            self.uploads.handle_listed(upload, listed, now);
+            self.uploads.handle_listed(upload, listed, cx.site, now);
         }
         self.uploads.answer_safe(&self.sounds, cx.site, now);
     }

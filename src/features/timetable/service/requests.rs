@@ -111,10 +111,16 @@ impl TimetableService {
     }
 
     /// Makes an edit for which no client waits, and renews the snapshot.
-    pub(super) fn edit(&mut self, edit: Edit, cx: &mut Context<'_>) -> Result<(), RequestError> {
+    pub(super) fn edit(
+        &mut self,
+        edit: Edit,
+        guard: Guard,
+        cx: &mut Context<'_>,
+    ) -> Result<(), RequestError> {
         let effect = self.effect_of(edit, cx)?;
         let edit = site_edit(effect.changes, effect.what);
-        cx.site.handle_edit(NO_TICKET, edit, cx.now())?;
+        cx.site
+            .handle_guarded_edit(NO_TICKET, edit, guard, cx.now())?;
         self.read_table(cx.site);
         Ok(())
     }

@@ -9,7 +9,7 @@ use crate::api::error::RequestError;
 use crate::api::fields::ms_of;
 use crate::api::request::{Call, Reply};
 use crate::features::timetable::request::{AddSound, AddedSound};
-use lanradio_core::site::Site;
+use lanradio_core::site::{Change, Guard, Site};
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Sound, Timetable};
 use lanradio_wire::time::Instant;
@@ -32,6 +32,7 @@ pub(in super::super) struct Uploads {
 struct Encoding {
     name: String,
     replaces: bool,
+    guard: Guard,
     result: Receiver<Result<Recording, String>>,
     reply: Reply<AddedSound>,
 }
@@ -40,6 +41,7 @@ struct Encoding {
 pub(in super::super) struct Encoded {
     pub(super) name: String,
     pub(super) replaces: bool,
+    pub(in super::super) guard: Guard,
     pub(in super::super) recording: Recording,
     reply: Reply<AddedSound>,
     deadline: Instant,
@@ -74,6 +76,7 @@ impl Uploads {
             file,
             name,
             replaces,
+            guard,
         } = request;
         let started = self.check_room().and_then(|()| {
             let started = sounds.encoder.encode(*file, name.clone());
@@ -83,6 +86,7 @@ impl Uploads {
             Ok(result) => self.encoding.push(Encoding {
                 name,
                 replaces,
+                guard,
                 result,
                 reply,
             }),
@@ -113,11 +117,14 @@ impl Uploads {
         &mut self,
         upload: Encoded,
         entry: Result<Sound, RequestError>,
+        site: &Site,
         now: Instant,
     ) {
         match entry {
             Ok(sound) => {
+                let command = upload.guard.command;
                 let added = AddedSound {
+                    change: command.and_then(|number| Change::of_command(site.document(), number)),
                     name: sound.name.clone(),
                     duration_ms: ms_of(sound.frames.into()),
                 };
@@ -175,6 +182,7 @@ impl Uploads {
                 Ok(Ok(recording)) => self.encoded.push(Encoded {
                     name: upload.name,
                     replaces: upload.replaces,
+                    guard: upload.guard,
                     recording,
                     reply: upload.reply,
                     deadline: now + OTHERS_WITHIN,
