@@ -1,7 +1,7 @@
 // The ways to play something from the library: its menu, and the buttons above an album, an artist, a folder or a playlist.
 
 /** @import { View } from '../vendor.js' */
-/** @import { Choice, LibraryChoice } from '../model/types.js' */
+/** @import { Choice, LibraryChoice, Site } from '../model/types.js' */
 
 import { chooseStation } from '../model/events.js';
 import { t } from '../model/language.js';
@@ -9,6 +9,7 @@ import { addToPlaylist, createPlaylist, enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
 import { isGuest, isStaff, state } from '../model/store.js';
+import { isSameName } from '../model/text.js';
 import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
 import { input, NOT_BLANK, useFields } from './fields.js';
@@ -26,7 +27,13 @@ import { hasChoiceOfRooms, openWhere } from './where.js';
 /** @param {NameProps} props */
 function PlaylistName({ verb, submit, name = '', revision }) {
   const [{ text }, set] = useFields({ text: name });
-  return html`<${Form} verb=${verb} revision=${revision} submit=${(/** @type {number} */ revision) => submit(text.trim(), revision)}>
+  const reload = (/** @type {Site} */ site) => {
+    const present = site.playlists.find(playlist => isSameName(playlist.name, name));
+    if (!present) throw new Error(`Somebody else has just renamed or deleted “${name}”. Close this to see the playlists as they are now.`);
+    return present.name;
+  };
+  return html`<${Form} verb=${verb} revision=${revision} reload=${reload}
+    submit=${(/** @type {number} */ revision) => submit(text.trim(), revision)}>
     ${input('Name of the playlist', text, text => set({ text }), { name: 'name', ...NOT_BLANK, autofocus: true })}
   <//>`;
 }

@@ -14,6 +14,9 @@ const KEEP_MESSAGES: &str = "const later = setTimeout; window.setTimeout = (run,
 /// Counts the requests to play as they are sent. The browser's own timings list a request only some time after its response.
 const COUNT_ENQUEUES: &str = "const send = fetch; window.enqueues = 0; \
     window.fetch = (url, options) => (enqueues += String(url).endsWith('/enqueue'), send(url, options))";
+/// Keeps the song that the latest request to skip has named.
+const KEEP_SKIP: &str = "const send = fetch; window.fetch = (url, options) => { \
+    if (String(url).endsWith('/next')) window.skipped = JSON.parse(options.body).song; return send(url, options) }";
 /// Begins the note of a form whose item has been changed.
 const CHANGED: &str = "Somebody else has just changed this to";
 
@@ -336,6 +339,73 @@ fn switch_and_move_are_undone_unless_another_phone_has_changed_them() {
     phone.tap("Undo");
     phone.wait("$('.toast').textContent.startsWith('Cannot undo')");
     cafe.stores(("site", "/rooms/1/station"), "jazz");
+}
+
+#[test]
+fn replaced_sound_is_put_back_and_a_stale_replacement_is_refused() {
+    let cafe = Cafe::open();
+    for (name, ms) in [("ding.wav", 1_000), ("dong.wav", 2_000), ("short.wav", 100)] {
+        cafe.studio.tone(name, ms, 880.0);
+    }
+    cafe.studio.run("schedule sound add ding.wav").exits(0);
+    let length = || {
+        let sounds = cafe.get("schedule")["sounds"].take();
+        let mut sounds = sounds.as_array().unwrap().iter();
+        let ding = sounds.find(|sound| sound["name"] == "ding.wav").unwrap();
+        ding["duration_ms"].as_u64().unwrap() / 1_000
+    };
+    let [first, second] = &cafe.phones;
+    show(first, "timetable", &["More for the timetable", "Sounds"]);
+    let seen = cafe.get("site")["revision"].take();
+    first.wait("$('#sounds [type=file]')");
+    let dong = cafe.studio.path("dong.wav");
+    first.enter("#sounds [type=file]", dong.to_str().unwrap());
+    first.wait("$('dialog .toast').textContent.startsWith('Replaced')");
+    assert_eq!(length(), 2);
+
+    let stale = second.wait(&format!(
+        "(await (await fetch('/api/v1/schedule/sounds?name=ding.wav&replace&revision={seen}', \
+         {{ method: 'POST', body: new Uint8Array({:?}) }})).json()).code",
+        fs::read(cafe.studio.path("short.wav")).unwrap()
+    ));
+    assert_eq!(stale, "stale_revision");
+    first.tap("Undo");
+    first.wait("$('dialog .toast').textContent.startsWith('Undid the change')");
+    assert_eq!(length(), 1);
+}
+
+#[test]
+fn second_rename_of_a_playlist_says_that_it_has_been_renamed() {
+    let cafe = Cafe::open();
+    let [first, second] = &cafe.phones;
+    first.wait("(await fetch('/api/v1/playlists/save', { method: 'POST', body: new Blob(['{\"name\": \"Mix\", \"folder\": \"\"}']) })).ok");
+    second.wait("(await (await fetch('/api/v1/site')).json()).playlists.length");
+    cafe.both("library/playlists/Mix", &["More for Mix", "Rename"]);
+    first.set("dialog [name=name]", "Early");
+    second.set("dialog [name=name]", "Late");
+    first.tap("Rename");
+    first.wait("$('.toast').textContent.startsWith('Renamed')");
+    second.wait("(await (await fetch('/api/v1/site')).json()).playlists[0].name === 'Early'");
+    second.tap("Rename");
+    second
+        .wait("$('dialog [role=alert]').textContent.startsWith('Somebody else has just renamed')");
+    second.wait("$('dialog [name=name]').value === 'Late'");
+    undo(first);
+    cafe.stores(("site", "/playlists/0/name"), "Mix");
+}
+
+#[test]
+fn card_skips_only_the_song_that_it_shows() {
+    let cafe = Cafe::open();
+    let phone = &cafe.phones[0];
+    phone.wait("(await fetch('/api/v1/enqueue', { method: 'POST', body: new Blob(['{\"folder\": \"\"}']) })).ok");
+    show(phone, "rooms", &[]);
+    phone.shows(".station header b", &["a"]);
+    let shown = cafe.get("queue")["songs"][0]["id"].take();
+    phone.run(KEEP_SKIP);
+    phone.click_on("$('.station [aria-label^=Next]')");
+    phone.shows(".station header b", &["b"]);
+    assert_eq!(phone.run("return skipped"), shown);
 }
 
 #[test]
