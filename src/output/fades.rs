@@ -121,8 +121,9 @@ impl Fades {
 }
 
 impl Slope {
-    fn new(from: f32, to: f32, Ramp { length, elapsed }: Ramp, now: Instant) -> Slope {
-        let end = now + length.saturating_sub(elapsed);
+    fn new(from: f32, to: f32, ramp: Ramp, now: Instant) -> Slope {
+        let length = ramp.length;
+        let end = now + ramp.delay + length.saturating_sub(ramp.elapsed);
         Slope {
             from,
             to,
@@ -132,8 +133,15 @@ impl Slope {
     }
 
     fn down(from: f32, length: Duration, now: Instant) -> Slope {
-        let elapsed = Duration::ZERO;
-        Slope::new(from, 0.0, Ramp { length, elapsed }, now)
+        Slope::new(
+            from,
+            0.0,
+            Ramp {
+                length,
+                ..Ramp::SHORT
+            },
+            now,
+        )
     }
 
     /// The square root of the level moves evenly. That is close to how loudness is heard and, unlike decibels, reaches silence.
@@ -188,7 +196,15 @@ mod tests {
     fn room_that_starts_late_joins_a_ramp_at_its_level() {
         let mut fades = Fades::default();
         let [length, elapsed] = [120, 60].map(Duration::from_secs);
-        fades.fade_in(Ramp { length, elapsed }, false, at(0));
+        fades.fade_in(
+            Ramp {
+                length,
+                elapsed,
+                ..Ramp::SHORT
+            },
+            false,
+            at(0),
+        );
         assert_eq!(fades.levels(false, at(0)).music, 0.25);
         assert_eq!(fades.levels(false, at(60)), Levels::PLAIN);
     }

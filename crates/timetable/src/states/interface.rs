@@ -20,6 +20,8 @@ pub struct Ramp {
     pub length: Duration,
     /// How much of that has passed.
     pub elapsed: Duration,
+    /// How long the level stays as it is first.
+    pub delay: Duration,
 }
 
 impl Ramp {
@@ -27,6 +29,13 @@ impl Ramp {
     pub const SHORT: Ramp = Ramp {
         length: FADE,
         elapsed: Duration::ZERO,
+        delay: Duration::ZERO,
+    };
+
+    /// The ramp of a volume that rises at closing time. It waits for the music's fade, which the station's horizon and buffer delay.
+    pub const AFTER_MUSIC: Ramp = Ramp {
+        delay: FADE.saturating_add(Duration::from_secs(2)),
+        ..Ramp::SHORT
     };
 }
 
@@ -70,7 +79,7 @@ pub struct Hours {
 pub enum Output {
     /// Set this room's volume, in per cent, and leave it muted if it is.
     Volume(u16),
-    /// The same, over a ramp that the rule has chosen.
+    /// The same, over this ramp.
     RampVolume(u16, Ramp),
     /// Silence this room's music within [`FADE`], until the next [`Output::FadeIn`].
     FadeOut,

@@ -113,12 +113,20 @@ impl States {
             is_edited,
             time,
         };
-        self.volume.advance(rules, surroundings, &mut self.outputs);
+        // The volume depends on the music's state, but has to be set before music starts.
+        let mut of_music = VecDeque::new();
+        let mut closed_at = None;
         for station in &mut self.stations {
             let is_own = station.is(surroundings.own.1.station.as_deref());
             station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
-            station.advance(rules, surroundings, now, &mut self.outputs);
+            station.advance(rules, surroundings, now, &mut of_music);
+            if is_own && station.open_state().is_none() {
+                closed_at = station.last_boundary();
+            }
         }
+        self.volume
+            .advance(rules, closed_at, surroundings, &mut self.outputs);
+        self.outputs.append(&mut of_music);
         let document = surroundings.document;
         self.returns
             .advance(&self.stations, document, time, now, &mut self.outputs);

@@ -62,7 +62,11 @@ impl Snapshot<'_> {
     pub(super) fn ramp_of(self, state: &State) -> Option<Ramp> {
         let length = self.table.rule(state.rule)?.ramp?.0;
         let elapsed = Duration::try_from(self.time.duration_since(state.at)).unwrap_or_default();
-        (state.action.is_some() && elapsed < length).then_some(Ramp { length, elapsed })
+        (state.action.is_some() && elapsed < length).then_some(Ramp {
+            length,
+            elapsed,
+            ..Ramp::SHORT
+        })
     }
 }
 

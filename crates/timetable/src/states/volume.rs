@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use jiff::Timestamp;
 
-use super::interface::{Output, Surroundings};
+use super::interface::{Output, Ramp, Surroundings};
 use super::records::Mark;
 use super::tracker::{Snapshot, Tracker};
 use crate::{Action, Rule};
@@ -32,9 +32,11 @@ impl RoomVolume {
             .is_some_and(|state| state.action == Some(Action::Volume(0)))
     }
 
+    /// Applies the state that is due. `closed_at` is when the music of the room's station ended, if it has not begun again.
     pub(super) fn advance(
         &mut self,
         mut rules: Snapshot<'_>,
+        closed_at: Option<Timestamp>,
         surroundings: &Surroundings<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
@@ -59,7 +61,13 @@ impl RoomVolume {
         }
         let earlier = self.tracker.mark();
         if !self.tracker.is_early(time) {
-            self.apply(speaker.volume.percent, was_running, rules, outputs);
+            self.apply(
+                speaker.volume.percent,
+                was_running,
+                closed_at,
+                rules,
+                outputs,
+            );
         }
         if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
             && surroundings.keeps_volume
@@ -72,6 +80,7 @@ impl RoomVolume {
         &mut self,
         current: u16,
         was_running: bool,
+        closed_at: Option<Timestamp>,
         rules: Snapshot<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
@@ -98,8 +107,10 @@ impl RoomVolume {
         if let Some(percent) = percent {
             let rule = state.rule;
             let is_end = state.action.is_none();
+            let would_swell = was_running && percent > current && closed_at == Some(state.boundary);
             let change = match rules.ramp_of(&state) {
                 Some(ramp) => Output::RampVolume(percent, ramp),
+                None if would_swell => Output::RampVolume(percent, Ramp::AFTER_MUSIC),
                 None => Output::Volume(percent),
             };
             outputs.extend([change, Output::Applied { rule, is_end }]);

@@ -30,3 +30,22 @@ fn change_of_music_is_a_crossfade_and_closing_time_a_fade() {
     assert_eq!(count(|recipe| recipe.gain[1] < 1.0), 200);
     assert_eq!(world.queue(hall)["paused"], true);
 }
+
+#[test]
+#[ignore = "slow"]
+fn volume_that_returns_at_closing_time_waits_for_the_fade() {
+    let mut world = World::new();
+    world.disk.put("alto", 300);
+    let hall = world.listen("hall", &flags());
+    world.offer(hall, &["alto"]);
+    // The world begins at 06:16:40.
+    let music = play("06:00-06:17", "alto", false);
+    add_rules(&mut world, hall, vec![music.with_volume(20), music]);
+    let held_percent = |world: &World| world[hall].output().levels.unwrap().percent;
+    // The station's fade is heard until 5 s after closing time.
+    world.run(25.2);
+    assert_eq!(world.queue(hall)["paused"], true);
+    assert_eq!(held_percent(&world), Some(20));
+    world.run(6.0);
+    assert_eq!(held_percent(&world), None);
+}
