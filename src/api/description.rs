@@ -299,8 +299,7 @@ impl Operation<'_> {
 
     /// Responds without the content if `If-None-Match` has its `ETag`.
     pub(crate) fn revalidated(mut self) -> Self {
-        self.fields()["responses"]["304"] =
-            json!({ "description": "The client's copy is current." });
+        self.fields()["responses"]["304"] = json!({ "description": "The client's copy is current: `If-None-Match` has the content's `ETag`." });
         self
     }
 

@@ -1,7 +1,7 @@
 //! The days of the events in an iCalendar file (RFC 5545).
 //!
-//! The iCalendar crates bring a second date library and its zone database, and stop at the first line that breaks the standard. This reader
-//! leaves out a faulty event with a warning, because nobody at a school can repair the district's calendar.
+//! The iCalendar crates bring a second date library and its zone database, and either stop at a faulty line or pass over it in silence. This
+//! reader leaves out a faulty event with a warning that names its line, because nobody at a school can repair the district's calendar.
 
 mod ends;
 mod events;
