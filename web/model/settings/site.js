@@ -6,7 +6,7 @@
 /** @import { Room, Site, Song, Speaker } from '../types.js' */
 
 import { command } from '../commands.js';
-import { confirmChange, press, submit } from '../edits.js';
+import { press, submit } from '../edits.js';
 import { download, upload } from '../files.js';
 import { sendAsking } from '../questions.js';
 import { get, post, postFile } from '../requests.js';

@@ -65,7 +65,10 @@ function Sounds({ schedule }) {
         ${words(name, built_in ? 'Built in' : duration(Math.max(1000, duration_ms ?? 0)))}
         ${
           !built_in && [
-            fileButton('Replace', ([file]) => sendSound(file, { name, revision }), { accept: SOUND_FILES, 'aria-label': `Replace ${name}` }),
+            fileButton('Replace', ([file]) => sendSound(file, { name, revision }), {
+              accept: SOUND_FILES,
+              'aria-label': `Replace ${name}`,
+            }),
             iconButton('remove', `Remove ${name}`, () => askToRemove(name)),
           ]
         }
