@@ -2,6 +2,8 @@
 
 import { now } from './browser.js';
 
+/** The samples in a second of the card's clock. */
+export const RATE = 48000;
 /** What a browser reports about a sound card in its first moments is wrong. */
 const SETTLED_S = 0.3;
 /** Safari reports the output's latency only since 18.4. */

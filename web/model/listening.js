@@ -1,11 +1,11 @@
 // "Listen here": feeds a `Player` with the time and the sound of the node's station, from whichever node the page is using.
 
-/** @import { Decoder } from './player.js' */
+/** @import { Decoder, Player } from './player.js' */
 
 import { now, remember, sleep } from './browser.js';
+import { RATE } from './clocks.js';
 import { t } from './language.js';
 import { fetchOnce, findNode, nodeOrigin, PROBE_MS, Refusal } from './node.js';
-import { Player, RATE } from './player.js';
 import { get, withUniqueUrl } from './requests.js';
 import { notify, state, update } from './store.js';
 
@@ -57,16 +57,18 @@ export async function startListening() {
   const own = (session = { context: new AudioContext({ sampleRate: RATE, latencyHint: 'playback' }) });
   own.context.onstatechange = report;
   report();
+  // The player is left out of the page's first load, like the decoder.
+  const module = await import('./player.js').catch(() => undefined);
   const decoder = (own.decoder = await loadDecoder().catch(() => undefined));
   // Listening was stopped while the decoder was loading.
   if (session !== own) return decoder?.free();
-  if (!decoder) {
+  if (!module || !decoder) {
     stopListening();
     return notify(t('This browser cannot play in sync. To listen in any media player, open {url}', { url: `${nodeOrigin()}/stream.opus` }));
   }
   repeat(
     own,
-    () => readTime(own, decoder),
+    () => readTime(own, station => new module.Player(station, own.context, decoder)),
     () => sleep((own.player?.clock.readings.length ?? 0) < 4 ? 200 : 1000),
   );
   // Live sound is never far ahead.
@@ -131,16 +133,16 @@ async function awaitMusic(own) {
 
 /**
  * @param {Session} own
- * @param {Decoder} decoder
+ * @param {(station: string) => Player} newPlayer
  */
-async function readTime(own, decoder) {
+async function readTime(own, newPlayer) {
   const began = now();
   performance.clearResourceTimings();
   const response = await fetchOnce(withUniqueUrl(get('time')), { timeoutMs: PROBE_MS });
   const { station, heard_us } = await response.json();
   if (!own.player || own.player.station !== station) {
     own.player?.stop();
-    own.player = new Player(station, own.context, decoder);
+    own.player = newPlayer(station);
   }
   // The browser's own timestamps leave out the time that it took to connect.
   const [timing] = /** @type {PerformanceResourceTiming[]} */ (performance.getEntriesByName(response.url));

@@ -3,11 +3,10 @@
 // Each packet becomes a buffer of its own, because an AudioWorklet and WebCodecs would need HTTPS.
 
 import { now } from './browser.js';
-import { CardClock, StationClock } from './clocks.js';
+import { CardClock, RATE, StationClock } from './clocks.js';
 
 /** @typedef {{ decodeFrame(packet: Uint8Array): { channelData: Float32Array[], samplesDecoded: number }, free(): void }} Decoder */
 
-export const RATE = 48000;
 const SLOT_MS = 20;
 /** A buffer needs this many samples of notice. */
 const NOTICE = 0.02 * RATE;

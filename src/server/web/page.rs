@@ -198,12 +198,13 @@ fn html(has_passphrase: bool) -> String {
         .replace("{{key}}", if has_passphrase { "set" } else { "none" })
 }
 
-/// Whether the page imports this module only when it needs the Timetable tab, the Settings tab, a sleep timer or a language.
+/// Whether the page imports this module only when it needs the Timetable tab, the Settings tab, a sleep timer, "Listen here" or a language.
 fn is_loaded_later(name: &str) -> bool {
     name.contains("/timetable/")
         || name.contains("/settings/")
         || name.starts_with("languages/")
         || name == "model/files.js"
+        || name == "model/player.js"
         || name == "views/sleep.js"
 }
 
@@ -376,14 +377,13 @@ mod tests {
     }
 
     #[test]
-    fn the_page_loads_nothing_from_elsewhere_and_only_two_tabs_the_sleep_timer_and_languages_later()
-    {
+    fn the_page_loads_nothing_from_elsewhere_and_only_five_parts_later() {
         let files = FILES.iter().map(|(name, source)| served(name, source));
         let all = html(false) + &files.collect::<String>();
         for elsewhere in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!all.contains(elsewhere), "{elsewhere}");
         }
-        assert_eq!(all.matches("import(").count(), 4);
+        assert_eq!(all.matches("import(").count(), 5);
         assert!(!html(false).contains("/languages/"));
         assert!(!html(false).contains("/timetable/"));
         assert!(!html(false).contains("/settings/"));
