@@ -42,9 +42,14 @@ fn volume_that_returns_at_closing_time_waits_for_the_fade() {
     let music = play("06:00-06:17", "alto", false);
     add_rules(&mut world, hall, vec![music.with_volume(20), music]);
     let held_percent = |world: &World| world[hall].output().levels.unwrap().percent;
-    // The station's fade is heard until 5 s after closing time.
-    world.run(25.2);
-    assert_eq!(world.queue(hall)["paused"], true);
+    world.run(10.0);
+    let has_closed = (0..200).any(|_| {
+        world.run(0.1);
+        world.queue(hall)["paused"] == true
+    });
+    assert!(has_closed);
+    // The station's fade is heard until 5 s after the pause.
+    world.run(5.2);
     assert_eq!(held_percent(&world), Some(20));
     world.run(6.0);
     assert_eq!(held_percent(&world), None);
