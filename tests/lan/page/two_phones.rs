@@ -14,9 +14,9 @@ const KEEP_MESSAGES: &str = "const later = setTimeout; window.setTimeout = (run,
 /// Counts the requests to play as they are sent. The browser's own timings list a request only some time after its response.
 const COUNT_ENQUEUES: &str = "const send = fetch; window.enqueues = 0; \
     window.fetch = (url, options) => (enqueues += String(url).endsWith('/enqueue'), send(url, options))";
-/// Keeps the song that the latest request to skip has named.
+/// Keeps the body of the latest request to skip.
 const KEEP_SKIP: &str = "const send = fetch; window.fetch = (url, options) => { \
-    if (String(url).endsWith('/next')) window.skipped = JSON.parse(options.body).song; return send(url, options) }";
+    if (String(url).endsWith('/next')) window.skip = options.body; return send(url, options) }";
 /// Begins the note of a form whose item has been changed.
 const CHANGED: &str = "Somebody else has just changed this to";
 
@@ -404,8 +404,8 @@ fn card_skips_only_the_song_that_it_shows() {
     let shown = cafe.get("queue")["songs"][0]["id"].take();
     phone.run(KEEP_SKIP);
     phone.click_on("$('.station [aria-label^=Next]')");
+    assert_eq!(phone.wait("JSON.parse(await skip.text()).song"), shown);
     phone.shows(".station header b", &["b"]);
-    assert_eq!(phone.run("return skipped"), shown);
 }
 
 #[test]
