@@ -29,7 +29,7 @@ function PlaylistName({ verb, submit, name = '', revision }) {
   const [{ text }, set] = useFields({ text: name });
   const reload = (/** @type {Site} */ site) => {
     const present = site.playlists.find(playlist => isSameName(playlist.name, name));
-    if (!present) throw new Error(`Somebody else has just renamed or deleted “${name}”. Close this to see the playlists as they are now.`);
+    if (!present) throw new Error(`Somebody else has just renamed or deleted “${name}”. Look for it in the list of playlists.`);
     return present.name;
   };
   return html`<${Form} verb=${verb} revision=${revision} reload=${reload}
