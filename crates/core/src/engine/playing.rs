@@ -119,7 +119,7 @@ impl Engine {
         }
     }
 
-    /// Takes the notice of a cut that a browser needs, which plays in sync from this node.
+    /// Records how much notice of a cut a browser needs while it plays from this node.
     pub fn handle_browser_notice(&mut self, notice: Duration, now: Instant) {
         let (longest, until) = self.browser_notice;
         if notice >= longest || now >= until {

@@ -20,7 +20,7 @@ pub struct Ramp {
     pub length: Duration,
     /// How much of that has passed.
     pub elapsed: Duration,
-    /// How long the level stays as it is first.
+    /// How long to wait before the change begins.
     pub delay: Duration,
 }
 
@@ -32,7 +32,7 @@ impl Ramp {
         delay: Duration::ZERO,
     };
 
-    /// The ramp of a volume that rises at closing time. It waits for the music's fade, which the station's horizon and buffer delay.
+    /// The ramp of a volume that rises at closing time. It waits for the music's fade, which is heard about a second late.
     pub const AFTER_MUSIC: Ramp = Ramp {
         delay: FADE.saturating_add(Duration::from_secs(2)),
         ..Ramp::SHORT
