@@ -43,6 +43,11 @@ impl Address {
         Some(joined)
     }
 
+    /// The address for a library. It includes the login, so it must not be shown.
+    pub(crate) fn url(&self) -> &Url {
+        &self.0
+    }
+
     pub(crate) fn is_secure(&self) -> bool {
         self.0.scheme() == "https"
     }
@@ -63,12 +68,6 @@ impl Address {
 
     pub(crate) fn path(&self) -> &str {
         self.0.path()
-    }
-
-    /// The path up to and including its last slash.
-    pub(crate) fn folder(&self) -> &str {
-        let path = self.path();
-        &path[..path.rfind('/').map_or(0, |slash| slash + 1)]
     }
 
     /// The host, and the port unless it is the default: the value of a Host header.

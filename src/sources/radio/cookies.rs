@@ -1,106 +1,52 @@
-//! A cookie jar (RFC 6265) that lasts while one address is being played.
+//! A bounded cookie jar (RFC 6265) that lasts while one address is being played.
 //!
-//! Servers set a cookie in a redirect or with a playlist, and check it on the stream. Nothing is stored on disk, so expiry dates are
-//! ignored.
+//! Servers set a cookie in a redirect or with a playlist, and check it on the stream. Nothing is stored on disk.
 
-use std::net::Ipv4Addr;
+use cookie_store::{Cookie, CookieDomain, CookieStore};
 
 use crate::base::address::Address;
 
-/// The minimum capacities of RFC 6265, section 6.1. The oldest cookie makes room for a new one.
+/// The minimum capacities of RFC 6265, section 6.1. An older cookie makes room for a new one.
 const MAX_COOKIES: usize = 50;
 const MAX_COOKIE_BYTES: usize = 4_096;
 
 #[derive(Clone, Default)]
-pub(super) struct Cookies(Vec<Cookie>);
-
-#[derive(Clone)]
-struct Cookie {
-    name: String,
-    value: String,
-    domain: String,
-    /// The server named a domain, so its subdomains get the cookie too.
-    is_shared: bool,
-    path: String,
-    is_secure: bool,
-    is_expired: bool,
-}
+pub(super) struct Cookies(CookieStore);
 
 impl Cookies {
-    /// Stores the cookie of a Set-Cookie header that came from `origin`.
+    /// Stores the cookie of a Set-Cookie header that came from `origin`, unless it is invalid.
     pub(super) fn store(&mut self, origin: &Address, header: &[u8]) {
-        let Some(cookie) = Cookie::parse(origin, header) else {
+        let Some(cookie) = parse(origin, header) else {
             return;
         };
-        self.0.retain(|old| old.key() != cookie.key());
-        if !cookie.is_expired {
-            if self.0.len() == MAX_COOKIES {
-                self.0.remove(0);
+        _ = self.0.insert(cookie, origin.url());
+        if self.0.iter_any().count() > MAX_COOKIES {
+            let first = self.0.iter_any().next().cloned();
+            if let Some(old) = first {
+                self.0
+                    .remove(&String::from(&old.domain), &old.path, old.name());
             }
-            self.0.push(cookie);
         }
     }
 
     /// The value of the Cookie header for a request to `address`.
     pub(super) fn header(&self, address: &Address) -> Option<String> {
-        let matching = self.0.iter().filter(|cookie| cookie.is_for(address));
-        let pairs: Vec<_> = matching
-            .map(|cookie| format!("{}={}", cookie.name, cookie.value))
-            .collect();
+        let values = self.0.get_request_values(address.url());
+        let pairs = Vec::from_iter(values.map(|(name, value)| format!("{name}={value}")));
         (!pairs.is_empty()).then(|| pairs.join("; "))
     }
 }
 
-impl Cookie {
-    fn parse(origin: &Address, header: &[u8]) -> Option<Cookie> {
-        let header = std::str::from_utf8(header).ok()?;
-        if header.len() > MAX_COOKIE_BYTES || header.contains(char::is_control) {
-            return None;
-        }
-        let mut parts = header.split(';');
-        let (name, value) = parts.next()?.split_once('=')?;
-        let mut cookie = Cookie {
-            name: name.trim().to_owned(),
-            value: value.trim().to_owned(),
-            domain: origin.host().to_owned(),
-            is_shared: false,
-            path: origin.folder().to_owned(),
-            is_secure: false,
-            is_expired: false,
-        };
-        for attribute in parts {
-            let (key, value) = attribute.split_once('=').unwrap_or((attribute, ""));
-            match (key.trim().to_ascii_lowercase().as_str(), value.trim()) {
-                ("domain", domain) if !domain.is_empty() => {
-                    cookie.domain = domain.trim_start_matches('.').to_ascii_lowercase();
-                    cookie.is_shared = cookie.domain.contains('.');
-                }
-                ("path", path) if path.starts_with('/') => cookie.path = path.to_owned(),
-                ("secure", _) => cookie.is_secure = true,
-                ("max-age", age) => cookie.is_expired = age.parse().is_ok_and(|age: i64| age <= 0),
-                _ => {}
-            }
-        }
-        cookie.is_for_host(origin.host()).then_some(cookie)
+/// `None` for a cookie that could break out of a header, or that would go to a whole top-level domain.
+fn parse(origin: &Address, header: &[u8]) -> Option<Cookie<'static>> {
+    let header = str::from_utf8(header).ok()?;
+    if header.len() > MAX_COOKIE_BYTES || header.contains(char::is_control) {
+        return None;
     }
-
-    fn key(&self) -> [&str; 3] {
-        [&self.name, &self.domain, &self.path].map(String::as_str)
-    }
-
-    fn is_for(&self, address: &Address) -> bool {
-        let rest = address.path().strip_prefix(self.path.trim_end_matches('/'));
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-            && self.is_for_host(address.host())
-            && (address.is_secure() || !self.is_secure)
-    }
-
-    fn is_for_host(&self, host: &str) -> bool {
-        match host.strip_suffix(&self.domain) {
-            Some("") => true,
-            Some(sub) => self.is_shared && sub.ends_with('.') && host.parse::<Ipv4Addr>().is_err(),
-            None => false,
-        }
+    let cookie = Cookie::parse(header.to_owned(), origin.url()).ok()?;
+    match &cookie.domain {
+        CookieDomain::Suffix(domain) if !domain.contains('.') && domain != origin.host() => None,
+        _ => Some(cookie),
     }
 }
 
@@ -127,6 +73,11 @@ mod tests {
             ("; Domain=other.example", "https://other.example/a/", false),
             ("; Secure", "http://www.fm.example/a/", false),
             ("; Max-Age=0", "https://www.fm.example/a/", false),
+            (
+                "; Expires=Thu, 01 Jan 1970 00:00:00 GMT",
+                "https://www.fm.example/a/",
+                false,
+            ),
             ("\rInjected: 1", "https://www.fm.example/a/", false),
         ] {
             let mut cookies = Cookies::default();
@@ -148,10 +99,11 @@ mod tests {
         for header in ["a=1", "b=2", "a=3"] {
             cookies.store(&server, header.as_bytes());
         }
-        assert_eq!(cookies.header(&server).unwrap(), "b=2; a=3");
+        assert_eq!(cookies.header(&server).unwrap(), "a=3; b=2");
         for number in 0..2 * MAX_COOKIES {
             cookies.store(&server, format!("c{number}=1").as_bytes());
         }
-        assert_eq!(cookies.0.len(), MAX_COOKIES);
+        let newest = Vec::from_iter((MAX_COOKIES..2 * MAX_COOKIES).map(|n| format!("c{n}=1")));
+        assert_eq!(cookies.header(&server).unwrap(), newest.join("; "));
     }
 }
