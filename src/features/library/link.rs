@@ -17,8 +17,9 @@ use crate::features::resident::holdings::Holdings;
 use crate::network::http_client::Home;
 use crate::network::transport::Transport;
 use lanradio_catalog::{FolderIndexId, Renamed, SongId};
-use lanradio_core::site::{Neighbour, Saved, Site};
+use lanradio_core::site::{Neighbour, Saved, Site, Symptom};
 use lanradio_sys::shares::{self, Hang};
+use lanradio_wire::site::Cause;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, at_port};
 
@@ -188,10 +189,10 @@ impl LibraryLink {
         }
     }
 
-    /// The names of this process's folders and shares that do not respond. Call it once a second.
+    /// The symptoms of this process's folders and shares that do not respond. Call it once a second.
     ///
     /// Whenever a share begins or ceases to hang, the scanners check their folders, so that all of its songs go or return at once.
-    pub(crate) fn check_shares(&mut self, now: Instant) -> BTreeSet<String> {
+    pub(crate) fn check_shares(&mut self, now: Instant) -> Vec<Symptom> {
         let hanging = if self.is_own {
             shares::hanging()
         } else {
@@ -205,7 +206,9 @@ impl LibraryLink {
         }
         self.hanging = hanging;
         let shares = self.hanging.iter().map(name_of);
-        shares.chain(self.library.hanging_folders(now)).collect()
+        let names = BTreeSet::from_iter(shares.chain(self.library.hanging_folders(now)));
+        let symptom = |name: &String| Symptom::about(Cause::FolderHangs, name);
+        names.iter().map(symptom).collect()
     }
 
     /// Lets a resident write its last changes.

@@ -9,16 +9,16 @@ use super::queue_files;
 use super::song_cache::SongCache;
 use super::song_files::{self, SongDone, SongJob};
 use crate::base::debug::{Flaw, has_flaw};
-use crate::base::storage::{DiskQueue, Storage};
+use crate::base::storage::{DiskQueue, Storage, StorageError};
 use lanradio_core::engine::Engine;
 use lanradio_core::resume::{self, Done, History, Resumer, SiteView, Stop};
-use lanradio_core::site::{Destination, Site};
+use lanradio_core::site::{Destination, Site, Symptom};
 use lanradio_media::frame_store::FrameStore;
 use lanradio_sys::thread::ThreadError;
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::resume::Message;
-use lanradio_wire::site::{Body, Key, Playback};
+use lanradio_wire::site::{Body, Cause, Key, Playback};
 use lanradio_wire::time::Instant;
 
 /// How long a node that exits waits for each of its last writes.
@@ -83,6 +83,34 @@ impl ResidentService {
     /// Whether this node or another one is about to put the room's station on air from its disk.
     pub(crate) fn is_resuming(&self) -> bool {
         self.resumer.as_ref().is_some_and(Resumer::is_resuming)
+    }
+
+    /// Whether this node is resident.
+    pub(crate) fn has_disk(&self) -> bool {
+        self.disk.is_some()
+    }
+
+    /// Why a resident cannot store its files at present.
+    pub(crate) fn disk_failure(&self, now: Instant) -> Option<Cause> {
+        self.disk.as_ref()?.storage.failure(now)
+    }
+
+    /// What is wrong with a resident's disk.
+    pub(crate) fn symptoms(&self, now: Instant) -> impl Iterator<Item = Symptom> {
+        let disk = self.disk.as_ref();
+        let is_in_memory = disk.is_some_and(|disk| disk.storage.is_in_memory());
+        let causes = [
+            self.disk_failure(now),
+            is_in_memory.then_some(Cause::StateInMemory),
+        ];
+        causes.into_iter().flatten().map(Symptom::from)
+    }
+
+    /// Records an error that another thread has met on the resident's disk.
+    pub(crate) fn handle_disk_error(&self, error: &StorageError, now: Instant) {
+        if let Some(disk) = &self.disk {
+            disk.storage.report(error, now);
+        }
     }
 
     /// Handles another node's offer to resume a station, or its claim to one.

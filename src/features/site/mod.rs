@@ -5,7 +5,6 @@
 pub(crate) mod access;
 pub(crate) mod commands;
 pub(crate) mod edits;
-pub(crate) mod ended_stations;
 pub(crate) mod forwarder;
 mod introduction;
 pub(crate) mod keeping;
@@ -16,4 +15,4 @@ pub(crate) mod routes;
 pub(crate) mod service;
 pub mod settings;
 pub(crate) mod sleep;
-pub(crate) mod unused_stations;
+pub(crate) mod temporary_stations;

@@ -7,6 +7,7 @@ mod departures;
 pub(crate) mod other_protocols;
 mod platform;
 mod searching;
+mod send_failures;
 mod site;
 mod starting;
 mod strangers;
@@ -114,6 +115,8 @@ pub struct Transport<P = System> {
     pongs: TokenBucket,
     /// Limits the rate of greetings from the node's own socket.
     greetings: TokenBucket,
+    /// When a multicast last failed.
+    send_failed_at: Option<Instant>,
 }
 
 /// The warning for a computer that has no network for this group's IP version.
@@ -354,6 +357,7 @@ impl<P: Platform> Transport<P> {
             has_news: false,
             pongs: TokenBucket::per_second(datagrams::MAX_PONGS_PER_SECOND),
             greetings: TokenBucket::per_second(datagrams::MAX_OWN_GREETINGS_PER_SECOND),
+            send_failed_at: None,
             system,
         })
     }

@@ -48,7 +48,7 @@ impl<P: Platform> Services<P> {
             return call.refuse(RequestError::RoomIsOff);
         }
         let now = self.now();
-        self.unused_stations.handle_use(&self.site, now);
+        self.temporary_stations.handle_use(&self.site, now);
         if let PickCall::Enqueue(call) = &call
             && matches!(call.request.when, When::Now | When::Replace)
         {

@@ -4,13 +4,10 @@ use jiff::Timestamp;
 
 use super::Services;
 use crate::base::debug::{Flaw, has_flaw};
-use crate::base::storage::Storage;
 use crate::features::problems::Inputs;
 use crate::features::site::problems::overruled_edit;
 use crate::features::station::room;
 use crate::network::transport::Platform;
-use lanradio_core::site::Symptom;
-use lanradio_wire::site::Cause;
 
 impl<P: Platform> Services<P> {
     /// Collects this node's symptoms. Call it once a second.
@@ -22,17 +19,8 @@ impl<P: Platform> Services<P> {
         let mut symptoms = self.participant.symptoms(is_playing, &self.site);
         let attempts = self.transport.connections.take();
         symptoms.extend(self.problems.check_connections(attempts, &self.site, now));
-        let disk = self.storage.as_ref().and_then(|disk| disk.failure(now));
-        symptoms.extend(disk.map(Symptom::from));
-        if self.storage.as_ref().is_some_and(Storage::is_in_memory) {
-            symptoms.push(Cause::StateInMemory.into());
-        }
-        let folders = self.library.check_shares(now);
-        symptoms.extend(
-            folders
-                .iter()
-                .map(|name| Symptom::about(Cause::FolderHangs, name)),
-        );
+        symptoms.extend(self.resident.symptoms(now));
+        symptoms.extend(self.library.check_shares(now));
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
         symptoms.extend(self.loudspeaker.symptom());
         symptoms.extend(overruled_edit(&self.site));
@@ -45,8 +33,7 @@ impl<P: Platform> Services<P> {
 
     /// Whether this node is a resident that cannot store its files.
     pub(crate) fn has_disk_failure(&self) -> bool {
-        let storage = self.storage.as_ref();
-        storage.is_some_and(|disk| disk.failure(self.now()).is_some())
+        self.resident.disk_failure(self.now()).is_some()
     }
 
     /// Compiles the list of problems if it may have changed, and reports its changes.

@@ -9,11 +9,10 @@ use crate::features::announce::service::AnnounceService;
 use crate::features::library::service::SiteLibrary;
 use crate::features::problems::ProblemService;
 use crate::features::resident::service::ResidentService;
-use crate::features::site::ended_stations::EndedStations;
 use crate::features::site::forwarder::Forwarder;
 use crate::features::site::keeping::Keeper;
 use crate::features::site::service::SiteService;
-use crate::features::site::unused_stations::UnusedStations;
+use crate::features::site::temporary_stations::TemporaryStations;
 use crate::features::station::loudspeaker::Loudspeaker;
 use crate::features::station::member::{Member, MemberConfig};
 use crate::features::station::participant::{Participant, Role, Sources};
@@ -96,8 +95,7 @@ impl<P: Platform> Services<P> {
             site,
             site_service,
             forwarder: Forwarder::new(transport.system.random()?),
-            unused_stations: UnusedStations::default(),
-            ended_stations: EndedStations::default(),
+            temporary_stations: TemporaryStations::default(),
             timetable: TimetableService::new(
                 timetable,
                 storage,
@@ -127,10 +125,8 @@ impl<P: Platform> Services<P> {
                 parts.speaker,
                 amplifier.map(|config| Amplifier::new(config, now)),
             ),
-            storage: parts.storage,
             servers: parts.servers,
             needs_turn: false,
-            send_failed_at: None,
             outputs: VecDeque::new(),
             transport,
             config,

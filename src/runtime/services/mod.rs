@@ -22,18 +22,16 @@ mod sound;
 use std::collections::VecDeque;
 
 use super::config::NodeConfig;
-use crate::base::storage::Storage;
 use crate::features::announce::service::AnnounceService;
 use crate::features::library::link::LibraryLink;
 use crate::features::library::service::SiteLibrary;
 use crate::features::problems::ProblemService;
 use crate::features::resident::holdings::Holdings;
 use crate::features::resident::service::ResidentService;
-use crate::features::site::ended_stations::EndedStations;
 use crate::features::site::forwarder::Forwarder;
-use crate::features::site::report::{self, Report};
+use crate::features::site::report::Report;
 use crate::features::site::service::SiteService;
-use crate::features::site::unused_stations::UnusedStations;
+use crate::features::site::temporary_stations::TemporaryStations;
 use crate::features::station::loudspeaker::Loudspeaker;
 use crate::features::station::member::Network;
 use crate::features::station::participant::Participant;
@@ -46,7 +44,7 @@ use crate::network::target::Station;
 use crate::network::transport::{Moved, Platform, Transport};
 use crate::reporting::notice::Notice;
 use crate::server::discovery::advertiser::{self, Advertiser};
-use crate::server::discovery::site_id::{Membership, PublicId};
+use crate::server::discovery::site_id::Membership;
 use crate::sources::encoder::Encoding;
 pub(crate) use interface::{Output, Parts, Purpose, ServerState};
 use lanradio_core::site::{Activity, Site};
@@ -64,8 +62,7 @@ pub(crate) struct Services<P> {
     site: Site,
     site_service: SiteService,
     forwarder: Forwarder,
-    unused_stations: UnusedStations,
-    ended_stations: EndedStations,
+    temporary_stations: TemporaryStations,
     timetable: TimetableService,
     announce: AnnounceService,
     resident: ResidentService,
@@ -74,12 +71,10 @@ pub(crate) struct Services<P> {
     tuner: Tuner,
     picks: Picks,
     advertiser: Advertiser,
-    storage: Option<Storage>,
     config: NodeConfig,
     servers: ServerState,
     /// The participant has missed its turn or was given work after it, so the next turn is due at once.
     needs_turn: bool,
-    send_failed_at: Option<Instant>,
     outputs: VecDeque<Output>,
 }
 
@@ -116,7 +111,7 @@ impl<P: Platform> Services<P> {
         advertiser::pass_contacts(&mut self.transport, &mut self.participant.member.engine);
         self.refresh();
         // This precedes the sources, because Ctrl-C also ends a recording program, and that must not count as a failure.
-        if is_stopping || self.loudspeaker.is_closed() || self.unused_stations.has_host_ended() {
+        if is_stopping || self.loudspeaker.is_closed() || self.temporary_stations.has_host_ended() {
             self.participant.handle_stop(self.now());
         }
         self.run_resumer();
@@ -221,8 +216,7 @@ impl<P: Platform> Services<P> {
             self.site.set_keys(passphrase.keys());
         }
         self.site.record_origin(now);
-        self.end_unused_stations();
-        self.return_silent_rooms();
+        self.watch_temporary_stations();
         self.review_problems();
         while let Some(warning) = self.site_service.keeper.poll_warning() {
             self.report(Notice::Warning(warning));
@@ -258,36 +252,14 @@ impl<P: Platform> Services<P> {
 
     /// The site as this node sees it.
     pub(crate) fn site_report(&self) -> Report {
-        let here = (self.servers.page, self.site.presence().station.as_deref());
-        let handle = self.library.handle();
-        let library = report::Library {
-            songs: handle.catalog().len(),
-            scanning: handle.is_scanning(),
-            revision: handle.revision(),
-        };
-        let view = self.site.view();
-        let report = Report::new(
-            &view,
-            &self.site,
-            &self.transport.directory,
-            here,
-            self.transport.has_passphrase(),
-        );
-        let mut report = report.with_music(&self.site, library);
-        report.timetable = self.timetable.summary();
+        let (site, now) = (&self.site, self.now());
+        let view = site.view();
+        let library = self.library.handle();
+        let mut report = Report::new(&view, site, &self.transport, library, self.servers.page);
+        self.timetable
+            .complete_report(&mut report, &view, site, now);
+        Membership::of(&self.transport).complete_report(&mut report, site, now);
         report.problems = self.problems.list();
-        let id = Membership::of(&self.transport).id(&self.site, self.now());
-        report.id = id.map(|id| id.to_string());
-        report.host_name = id.map(PublicId::host_name);
-        let former = Membership::of(&self.transport)
-            .stored_ids(&self.site)
-            .skip(1);
-        report.former_ids = former.map(|id| id.to_string()).collect();
-        report.add_last_stations(&view, self.site.document());
-        report.mark_temporary(&view, |home| {
-            self.timetable.has_opening_hours(home, self.now())
-        });
-        report.add_hours(&view, |station| self.timetable.hours(station, &self.site));
         report
     }
 
@@ -375,7 +347,7 @@ impl<P: Platform> Services<P> {
     fn run_songs(&mut self) {
         let now = self.now();
         let member = &mut self.participant.member;
-        if self.config.standby && self.storage.is_some() {
+        if self.config.standby && self.resident.has_disk() {
             let kept_bytes = member.kept_bytes();
             let engine = &mut member.engine;
             self.resident.exchange_songs(

@@ -2,7 +2,6 @@
 
 use super::Services;
 use crate::api::request::{Call, Reply};
-use crate::features::site::ended_stations::MainStation;
 use crate::features::site::request::{ChangeVolume, EditSite, MoveTemporarily, RoomCall};
 use crate::features::station::room;
 use crate::network::transport::Platform;
@@ -35,27 +34,19 @@ impl<P: Platform> Services<P> {
         }
     }
 
-    pub(super) fn end_unused_stations(&mut self) {
+    /// Call it once a second.
+    pub(super) fn watch_temporary_stations(&mut self) {
         let now = self.now();
         if self.config.site.is_host && self.participant.hears_listeners(now) {
-            self.unused_stations.handle_use(&self.site, now);
+            self.temporary_stations.handle_use(&self.site, now);
         }
-        let has_rule = |station: &str| self.timetable.names_station(station);
-        self.unused_stations
-            .handle_tick(&mut self.site, has_rule, now);
-    }
-
-    pub(super) fn return_silent_rooms(&mut self) {
-        let now = self.now();
-        let node = self.participant.member.engine.node();
-        let is_on_main = self.site.presence().station.as_deref() == Some("");
-        let main = MainStation {
-            directory: &self.transport.directory,
-            leader: (is_on_main && node.term().is_some()).then_some(node),
-        };
-        let has_rule = |station: &str| self.timetable.names_station(station);
-        self.ended_stations
-            .handle_tick(&mut self.site, &main, has_rule, now);
+        self.temporary_stations.handle_tick(
+            &mut self.site,
+            self.participant.member.engine.node(),
+            &self.transport.directory,
+            |station| self.timetable.names_station(station),
+            now,
+        );
     }
 
     fn change_volume(&mut self, Call { request, reply }: Call<ChangeVolume>) {

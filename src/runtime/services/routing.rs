@@ -1,7 +1,6 @@
 //! The routing of the site's messages to the services, and of each service's outputs to their receivers.
 
 use std::io;
-use std::time::Duration;
 
 use super::{Output, Purpose, Services};
 use crate::features::announce::service::{self as announce, AnnounceService};
@@ -17,11 +16,7 @@ use crate::reporting::notice::Notice;
 use lanradio_core::clips::Peer;
 use lanradio_core::site::room_settings::DEVICE;
 use lanradio_core::site::{self, Settings};
-use lanradio_sys::sockets::describe_send_error;
 use lanradio_wire::site::{Body, resume};
-
-/// A failure to send within this time of the previous one is not reported again.
-const FAILURE_QUIET_TIME: Duration = Duration::from_secs(60);
 
 impl<P: Platform> Services<P> {
     /// Passes each message of the site to its service. Those with timestamps are answered at once.
@@ -118,8 +113,10 @@ impl<P: Platform> Services<P> {
 
     pub(super) fn flush_participant(&mut self) {
         while let Some(output) = self.participant.poll_output() {
-            if let Err(error) = self.route_participant(output) {
-                self.report_send_failure(&error);
+            if let Err(error) = self.route_participant(output)
+                && let Some(warning) = self.transport.handle_send_failure(&error)
+            {
+                self.report(Notice::Warning(warning));
             }
         }
     }
@@ -311,11 +308,7 @@ impl<P: Platform> Services<P> {
     fn route_library(&mut self, output: library::Output) {
         match output {
             library::Output::Warning(text) => self.report(Notice::Warning(text)),
-            library::Output::Trouble(error) => {
-                if let Some(storage) = &self.storage {
-                    storage.report(&error, self.now());
-                }
-            }
+            library::Output::Trouble(error) => self.resident.handle_disk_error(&error, self.now()),
             library::Output::Digest => self.update_activity(),
         }
     }
@@ -368,17 +361,5 @@ impl<P: Platform> Services<P> {
             (MemberOutput::Tick, _) => outputs.push_back(Output::Tick),
         }
         Ok(())
-    }
-
-    fn report_send_failure(&mut self, error: &io::Error) {
-        let now = self.now();
-        let previous = self.send_failed_at.replace(now);
-        if previous.is_none_or(|at| now.since(at) >= FAILURE_QUIET_TIME) {
-            self.report(Notice::Warning(format!(
-                "cannot send on {}: {}; the music resumes when the network is back",
-                self.transport.interface(),
-                describe_send_error(error)
-            )));
-        }
     }
 }

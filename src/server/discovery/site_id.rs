@@ -9,6 +9,7 @@ use std::net::SocketAddr;
 
 use serde::Serialize;
 
+use crate::features::site::report::Report;
 use crate::network::transport::{Platform, Transport};
 use lanradio_core::site::{self, Site};
 use lanradio_wire::site::{SiteId, Value};
@@ -59,6 +60,15 @@ impl Membership {
         }
     }
 
+    /// Adds the site's ids and its host name to its report.
+    pub(crate) fn complete_report(self, report: &mut Report, site: &Site, now: Instant) {
+        let id = self.id(site, now);
+        report.id = id.map(|id| id.to_string());
+        report.host_name = id.map(PublicId::host_name);
+        let former = self.stored_ids(site).skip(1);
+        report.former_ids = former.map(|id| id.to_string()).collect();
+    }
+
     /// All host names of the site. It keeps the one that it had before its first resident, because that may be in print.
     pub(crate) fn host_names(self, site: &Site) -> Vec<String> {
         let ids = self.stored_ids(site).chain(self.open_id());
@@ -66,7 +76,7 @@ impl Membership {
     }
 
     /// The ids that the residents store: the present one, and then those that the site has had.
-    pub(crate) fn stored_ids(self, site: &Site) -> impl Iterator<Item = PublicId> {
+    fn stored_ids(self, site: &Site) -> impl Iterator<Item = PublicId> {
         site.origins().into_iter().map(move |origin| match origin {
             site::Origin::Identity(id) => self.hash(&Origin::Identity(id)),
             site::Origin::Speaker(id) => {

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::settings::SettingFields;
 use crate::api::endpoint::UNNAMED;
 use crate::api::page_url;
+use crate::features::library::service::SiteLibrary;
+use crate::network::transport::{Platform, Transport};
 use crate::reporting::monitor::problem::Problem;
 use lanradio_core::site::room_settings::ROOM_SETTINGS;
 use lanradio_core::site::{self, Change, Document, Kind, Site, Sleep, SpeakerView, View};
@@ -209,14 +211,16 @@ pub struct Station {
 }
 
 impl Report {
-    /// The report of a node whose web page is at `page`, and that is tuned to `own_station`.
+    /// The report of a node whose web page is at `page`, without the timetable's part, the ids and the problems.
     pub(crate) fn new(
         view: &View,
         site: &Site,
-        directory: &Directory,
-        (page, own_station): (SocketAddr, Option<&str>),
-        key: bool,
+        transport: &Transport<impl Platform>,
+        library: &SiteLibrary,
+        page: SocketAddr,
     ) -> Report {
+        let directory = &transport.directory;
+        let own_station = site.presence().station.as_deref();
         // A station's listing may arrive before the beacons of its nodes.
         let listed = directory
             .names()
@@ -233,11 +237,11 @@ impl Report {
             is_here: own_station.is_some_and(|own| is_same_name(own, &station.name)),
             ..Station::new(station, site, directory, page)
         });
-        Report {
+        let mut report = Report {
             revision: Change::revision(site.document()),
             name: view.name.as_deref().map(sanitize),
             max_volume_percent: view.max_volume,
-            key,
+            key: transport.has_passphrase(),
             residents: view.residents,
             rooms: view
                 .rooms
@@ -246,12 +250,14 @@ impl Report {
                 .collect(),
             stations: stations.collect(),
             ..Report::default()
-        }
+        };
+        report.add_last_stations(view, site.document());
+        report.with_music(site, library)
     }
 
     /// Adds the library, the playlists, the radios and the settings for guests.
     #[must_use]
-    pub(crate) fn with_music(self, site: &Site, library: Library) -> Report {
+    fn with_music(self, site: &Site, library: &SiteLibrary) -> Report {
         let saved = site.saved();
         let guests = site.guests();
         let playlists = saved.playlists.iter().map(|playlist| Playlist {
@@ -263,7 +269,11 @@ impl Report {
             name: radio.name.clone(),
         });
         Report {
-            library,
+            library: Library {
+                songs: library.catalog().len(),
+                scanning: library.is_scanning(),
+                revision: library.revision(),
+            },
             playlists: playlists.collect(),
             radios: radios.collect(),
             guests: guests.is_on,
@@ -277,7 +287,7 @@ impl Report {
     }
 
     /// Adds the stations that the rooms remember while they are off. `view` is the one that this report was made from.
-    pub(crate) fn add_last_stations(&mut self, view: &View, document: &Document) {
+    fn add_last_stations(&mut self, view: &View, document: &Document) {
         for (room, last) in self.rooms.iter_mut().zip(view.last_stations(document)) {
             room.last_station = last.as_deref().and_then(named);
         }

@@ -24,7 +24,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::find_zone;
-use super::report::Summary;
 use super::situation::{Confirmed, Edited};
 use crate::base::storage::Storage;
 use crate::features::library::service::SiteLibrary;
@@ -199,12 +198,7 @@ impl TimetableService {
         self.bells.counts()
     }
 
-    /// The timetable's part of the site's report.
-    pub(crate) fn summary(&self) -> Summary {
-        Summary::new(&self.table, self.digest, self.clock.source())
-    }
-
-    /// A number that changes whenever [`TimetableService::summary`] does.
+    /// A number that changes whenever the timetable's summary in the site's report does.
     pub(crate) fn revision(&self) -> u64 {
         self.digest.wrapping_add(self.clock.source() as u64)
     }

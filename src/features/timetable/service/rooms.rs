@@ -5,10 +5,12 @@ use std::time::Duration;
 use super::{Context, TimetableService};
 use crate::api::error::RequestError;
 use crate::api::request::Call;
+use crate::features::site::report::Report;
 use crate::features::site::report::timetable::Hours;
 use crate::features::site::request::TestSound;
+use crate::features::timetable::report::Summary;
 use crate::features::timetable::situation::zone_of;
-use lanradio_core::site::{Site, WayBack};
+use lanradio_core::site::{Site, View, WayBack};
 use lanradio_timetable::clock::SiteTime;
 use lanradio_timetable::{Action, Edge, Rule, states};
 use lanradio_wire::directory::is_same_name;
@@ -38,13 +40,24 @@ impl TimetableService {
         Ok(home.and_then(|home| states::way_back(&self.table, site.document(), home, time)))
     }
 
-    /// Whether the music of a station has a start or an end to come.
-    pub(crate) fn has_opening_hours(&self, station: &str, now: Instant) -> bool {
-        states::has_opening_hours(&self.table, station, self.trusted_time(now))
+    /// Adds the timetable's part to the site's report, which was made from `view`.
+    pub(crate) fn complete_report(
+        &self,
+        report: &mut Report,
+        view: &View,
+        site: &Site,
+        now: Instant,
+    ) {
+        report.timetable = Summary::new(&self.table, self.digest, self.clock.source());
+        let time = self.trusted_time(now);
+        report.mark_temporary(view, |home| {
+            states::has_opening_hours(&self.table, home, time)
+        });
+        report.add_hours(view, |station| self.hours(station, site));
     }
 
-    /// The opening hours of a station, for the site's report.
-    pub(crate) fn hours(&self, station: &str, site: &Site) -> Option<Hours> {
+    /// The opening hours of a station.
+    fn hours(&self, station: &str, site: &Site) -> Option<Hours> {
         let hours = self.states.hours(station, site)?;
         let rule = hours.open.and_then(|(id, _)| self.table.rule(id));
         let zone = zone_of(&self.table);

@@ -19,7 +19,7 @@ const UNUSED_FOR: Duration = Duration::from_secs(30);
 
 /// The temporary stations that this node watches.
 #[derive(Default)]
-pub(crate) struct UnusedStations {
+pub(super) struct UnusedStations {
     /// When each was last needed.
     needed_at: BTreeMap<String, Instant>,
     has_host_ended: bool,
@@ -27,7 +27,7 @@ pub(crate) struct UnusedStations {
 
 impl UnusedStations {
     /// Ends the stations that have been unused for long enough. `has_rule` says whether the timetable names a station. Call it once a second.
-    pub(crate) fn handle_tick(
+    pub(super) fn handle_tick(
         &mut self,
         site: &mut Site,
         has_rule: impl Fn(&str) -> bool,
@@ -50,7 +50,7 @@ impl UnusedStations {
     }
 
     /// Notes that a client has added music to this node's station, or listens to its stream.
-    pub(crate) fn handle_use(&mut self, site: &Site, now: Instant) {
+    pub(super) fn handle_use(&mut self, site: &Site, now: Instant) {
         for (name, needed_at) in &mut self.needed_at {
             if is_hosted_here(name, site) {
                 *needed_at = now;
@@ -59,7 +59,7 @@ impl UnusedStations {
     }
 
     /// Whether this node is a host whose station has ended.
-    pub(crate) fn has_host_ended(&self) -> bool {
+    pub(super) fn has_host_ended(&self) -> bool {
         self.has_host_ended
     }
 

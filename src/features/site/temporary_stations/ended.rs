@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::report::now_playing::NowPlaying;
+use crate::features::site::report::now_playing::NowPlaying;
 use lanradio_core::site::{Site, View, moves_to, temporary_stations};
 use lanradio_core::station::Node;
 use lanradio_core::station::directory::Directory;
@@ -21,13 +21,13 @@ const STARTS_WITHIN: Duration = Duration::from_secs(30);
 
 /// The temporary stations that have a running room, by name.
 #[derive(Default)]
-pub(crate) struct EndedStations(BTreeMap<String, Stage>);
+pub(super) struct EndedStations(BTreeMap<String, Stage>);
 
 /// What this node knows of the main station.
-pub(crate) struct MainStation<'a> {
-    pub(crate) directory: &'a Directory,
+pub(super) struct MainStation<'a> {
+    pub(super) directory: &'a Directory,
     /// This node, if it is the leader.
-    pub(crate) leader: Option<&'a Node>,
+    pub(super) leader: Option<&'a Node>,
 }
 
 enum Stage {
@@ -46,7 +46,7 @@ struct OldMusic {
 
 impl EndedStations {
     /// Moves the rooms that are due. `has_rule` says whether the timetable names a station. Call it once a second.
-    pub(crate) fn handle_tick(
+    pub(super) fn handle_tick(
         &mut self,
         site: &mut Site,
         main: &MainStation<'_>,
