@@ -1,8 +1,9 @@
 //! A bounded cookie jar (RFC 6265) that lasts while one address is being played.
 //!
-//! Servers set a cookie in a redirect or with a playlist, and check it on the stream. Nothing is stored on disk.
+//! Servers set a cookie in a redirect or with a playlist, and check it on the stream. Nothing is stored on disk. A cookie does
+//! not expire in the jar, because a stream that reconnects hours later does not fetch its playlist again.
 
-use cookie_store::{Cookie, CookieDomain, CookieStore};
+use cookie_store::{Cookie, CookieDomain, CookieExpiration, CookieStore};
 
 use crate::base::address::Address;
 
@@ -16,9 +17,12 @@ pub(super) struct Cookies(CookieStore);
 impl Cookies {
     /// Stores the cookie of a Set-Cookie header that came from `origin`, unless it is invalid.
     pub(super) fn store(&mut self, origin: &Address, header: &[u8]) {
-        let Some(cookie) = parse(origin, header) else {
+        let Some(mut cookie) = parse(origin, header) else {
             return;
         };
+        if !cookie.is_expired() {
+            cookie.expires = CookieExpiration::SessionEnd;
+        }
         _ = self.0.insert(cookie, origin.url());
         if self.0.iter_any().count() > MAX_COOKIES {
             let first = self.0.iter_any().next().cloned();
@@ -90,6 +94,17 @@ mod tests {
                 "{header} to {to}"
             );
         }
+    }
+
+    #[test]
+    fn cookie_lasts_until_its_server_deletes_it() {
+        let mut cookies = Cookies::default();
+        let server = address("http://x/");
+        cookies.store(&server, b"pass=1; Max-Age=60");
+        let cookie = cookies.0.get("x", "/", "pass").unwrap();
+        assert_eq!(cookie.expires, CookieExpiration::SessionEnd);
+        cookies.store(&server, b"pass=; Max-Age=0");
+        assert_eq!(cookies.header(&server), None);
     }
 
     #[test]
