@@ -23,7 +23,11 @@ def play_elsewhere(box):
 
 
 def test_player_shows_the_song_with_artwork_through_the_proxy(ha, building):
-    player = ha.expect(
+    def offset_s():
+        real_s = building.hall.get("queue")["position_ms"] / 1000
+        return position_s(ha.state(building.hall.player)) - real_s
+
+    ha.expect(
         building.hall.player,
         friendly_name="hall",
         media_artist=ARTIST,
@@ -31,8 +35,8 @@ def test_player_shows_the_song_with_artwork_through_the_proxy(ha, building):
         media_duration=SONG_S,
         source="Main",
     )
-    real_s = building.hall.get("queue")["position_ms"] / 1000
-    assert position_s(player) == pytest.approx(real_s, abs=2)
+    # The same song may have been playing before, and plays on until it can restart.
+    until(lambda: abs(offset_s()) < 2)
     picture = until(lambda: ha.state(building.hall.player)["entity_picture"])
     assert picture.startswith("/api/media_player_proxy/")
     assert ha.download(picture).content == building.cover
