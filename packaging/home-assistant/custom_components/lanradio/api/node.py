@@ -137,7 +137,8 @@ class Node:
         **options: Any,
     ) -> AsyncIterator[aiohttp.ClientResponse]:
         """Yield a successful response, and turn all failures into our errors."""
-        if self.is_abandoned:
+        # The session closes when its program shuts down.
+        if self.is_abandoned or self._session.closed:
             raise NotSentError(f"{self.url} cannot be reached")
         deadline = asyncio.timeout(None)
         try:
