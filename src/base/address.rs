@@ -43,7 +43,7 @@ impl Address {
         Some(joined)
     }
 
-    /// The address for a library. It includes the login, so it must not be shown.
+    /// The underlying URL, for other crates. It includes the login, so it must not be shown.
     pub(crate) fn url(&self) -> &Url {
         &self.0
     }

@@ -189,7 +189,7 @@ impl LibraryLink {
         }
     }
 
-    /// The symptoms of this process's folders and shares that do not respond. Call it once a second.
+    /// A symptom for each of this process's folders and shares that does not respond. Call it once a second.
     ///
     /// Whenever a share begins or ceases to hang, the scanners check their folders, so that all of its songs go or return at once.
     pub(crate) fn check_shares(&mut self, now: Instant) -> Vec<Symptom> {

@@ -34,7 +34,7 @@ impl<P: Platform> Services<P> {
         }
     }
 
-    /// Call it once a second.
+    /// Removes unused temporary stations, and returns the rooms of those that have ended. Call it once a second.
     pub(super) fn watch_temporary_stations(&mut self) {
         let now = self.now();
         if self.config.site.is_host && self.participant.hears_listeners(now) {

@@ -18,7 +18,7 @@ start_listener
 expect 'mon-fri 08:00' lanradio schedule
 expect gong lanradio schedule sounds
 
-# These folders take a second computer to come about.
+# Nothing above creates these folders, and the purge must delete them too.
 mkdir -p /var/lib/private/lanradio/{plain/1-1,backups}
 apt-get -qq purge lanradio >/dev/null
 [ ! -e /var/lib/private/lanradio ] || fail "the purge has left $(find /var/lib/private/lanradio)"

@@ -137,7 +137,7 @@ class Node:
         **options: Any,
     ) -> AsyncIterator[aiohttp.ClientResponse]:
         """Yield a successful response, and turn all failures into our errors."""
-        # The session closes when its program shuts down.
+        # A request may still start after a shutdown has closed the session.
         if self.is_abandoned or self._session.closed:
             raise NotSentError(f"{self.url} cannot be reached")
         deadline = asyncio.timeout(None)
