@@ -4,7 +4,7 @@ import pytest
 
 from assistant import ActionError
 from building import ALBUM, ARTIST, TITLES
-from waiting import until
+from waiting import AGREEMENT_S, until
 
 
 def pair(item):
@@ -54,7 +54,7 @@ def test_browsing_leads_to_songs_that_play(ha, building, path):
             **pair(children(ha, hall.player, path[0])[path[1]]),
         )
         ha.expect(hall.player, media_title="First")
-        until(lambda: hall.get("queue")["waiting"] == len(TITLES) - 1)
+        until(lambda: hall.get("queue")["waiting"] == len(TITLES) - 1, AGREEMENT_S)
 
 
 def test_browser_offers_radios_and_media_sources(ha, building):
@@ -112,7 +112,7 @@ def test_album_and_track_play_by_name(ha, building):
     ha.expect(player, media_title="Third")
     play("album", ALBUM)
     ha.expect(player, media_title="First")
-    until(lambda: building.hall.get("queue")["waiting"] == len(TITLES) - 1)
+    until(lambda: building.hall.get("queue")["waiting"] == len(TITLES) - 1, AGREEMENT_S)
     with pytest.raises(ActionError, match='no album "polka"'):
         play("album", "polka")
 

@@ -7,7 +7,7 @@ import pytest
 
 from assistant import ActionError, to
 from building import ALBUM, ARTIST, SONG_S, TITLES
-from waiting import until
+from waiting import AGREEMENT_S, until
 
 
 def position_s(player):
@@ -36,7 +36,7 @@ def test_player_shows_the_song_with_artwork_through_the_proxy(ha, building):
         source="Main",
     )
     # The same song may have been playing before, and plays on until it can restart.
-    until(lambda: abs(offset_s()) < 2)
+    until(lambda: abs(offset_s()) < 2, AGREEMENT_S)
     picture = until(lambda: ha.state(building.hall.player)["entity_picture"])
     assert picture.startswith("/api/media_player_proxy/")
     assert ha.download(picture).content == building.cover

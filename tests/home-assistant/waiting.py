@@ -5,6 +5,8 @@ import time
 # Generous, because a debug build on a busy machine is slow. Tests that have a real
 # limit assert it themselves.
 PATIENCE_S = 40
+# After a replacement, the nodes and Home Assistant must agree within this time.
+AGREEMENT_S = 3
 
 
 def until(condition, timeout_s=PATIENCE_S):
