@@ -245,6 +245,27 @@ fn covers_are_copied_with_their_songs_and_outlive_the_sender() {
 
 #[test]
 #[ignore = "slow"]
+fn path_of_a_shared_cover_outlives_the_first_song_that_has_it() {
+    let studio = studio_with(&[]);
+    let cover = picture(1_000);
+    song(&studio, "a.wav", &cover);
+    song(&studio, "b.wav", &cover);
+    let at = api(&studio);
+    let _room = studio.listener(&format!("listen --output null --http {at}"));
+    studio.run("add a.wav b.wav").exits(0);
+    let songs = songs_with_covers(at);
+    studio.run("remove 1").exits(0);
+    let by_id = |at: usize| format!("/api/v1/songs/{}/cover", songs[at]["id"].as_str().unwrap());
+    wait_until("the first song has gone", || {
+        fetch(at, &by_id(0), "").0 == 404
+    });
+    for path in [songs[1]["cover"].as_str().unwrap(), &by_id(1)] {
+        assert!(fetch(at, path, "").2 == cover, "{path}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn site_event_has_the_album_and_the_cover_of_another_station() {
     let studio = studio_with(&[]);
     let cover = picture(50_000);

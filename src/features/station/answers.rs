@@ -51,15 +51,17 @@ pub(crate) fn rooms(view: &NodeView<'_>) -> Rooms {
 
 pub(crate) fn artwork(
     view: &NodeView<'_>,
-    GetArtwork(song): GetArtwork,
+    GetArtwork(id): GetArtwork,
 ) -> Result<ArtworkAt, RequestError> {
-    let entry = view.engine.node().plan().queue().resolve(song);
+    let node = view.engine.node();
+    let with_picture = || Some(node.artwork().find(|(_, artwork)| artwork.id == id)?.0);
+    let entry = node.plan().queue().resolve(id).or_else(with_picture);
     let picture = entry.and_then(|entry| view.store.picture(entry.label.artwork?));
     let in_library = || library_song_with_artwork(entry?, &view.site_library.catalog());
     let artwork = picture
         .map(ArtworkAt::Here)
         .or_else(|| in_library().map(ArtworkAt::Library));
-    artwork.ok_or(RequestError::NoArtwork(song))
+    artwork.ok_or(RequestError::NoArtwork(id))
 }
 
 pub(crate) fn plan(

@@ -2,7 +2,7 @@
 //!
 //! A picture that is too large to travel with its song comes from the library instead.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lanradio_catalog::{Catalog, SongId};
@@ -18,8 +18,8 @@ pub(crate) struct ArtworkIndex(Arc<Index>);
 
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Index {
-    /// Maps each picture that this node holds to the first song that has it, so that a client fetches one picture for a whole album.
-    held: BTreeMap<TrackId, TrackId>,
+    /// The pictures that this node holds.
+    held: BTreeSet<TrackId>,
     /// The songs whose pictures are only in the library.
     in_library: BTreeSet<EntryId>,
 }
@@ -28,14 +28,10 @@ impl ArtworkIndex {
     /// Indexes the pictures that have arrived, and drops those that no song needs. Call it once a second.
     pub(crate) fn refresh(&mut self, node: &Node, store: &mut FrameStore, catalog: &Catalog) {
         let mut needed = BTreeSet::new();
-        let mut held = BTreeMap::new();
+        let mut held = BTreeSet::new();
         for (entry, artwork) in node.artwork() {
             if store.has(entry.encoding) && needed.insert(artwork.id) {
-                held.extend(
-                    store
-                        .picture(artwork)
-                        .map(|_| (artwork.id, entry.id.into())),
-                );
+                held.extend(store.picture(artwork).map(|_| artwork.id));
             }
         }
         store.retain_pictures(|id| needed.contains(&id));
@@ -52,16 +48,21 @@ impl ArtworkIndex {
     /// A song's album, and the path of its artwork if this node can supply the picture.
     pub(crate) fn labels(&self, entry: &Entry) -> (Option<String>, Option<String>) {
         let album = Some(sanitize(&entry.label.album)).filter(|album| !album.is_empty());
-        (album, self.song_of(entry).map(artwork_path))
+        (album, self.id_of(entry).map(artwork_path))
     }
 
-    /// The song under whose id this node serves an entry's artwork, if it can supply the picture.
-    pub(crate) fn song_of(&self, entry: &Entry) -> Option<TrackId> {
-        match entry.label.artwork {
-            Some(artwork) => self.0.held.get(&artwork.id).copied(),
-            None => self.0.in_library.get(&entry.id).map(|id| (*id).into()),
-        }
+    /// The id of an entry's artwork, if this node can supply the picture.
+    pub(crate) fn id_of(&self, entry: &Entry) -> Option<TrackId> {
+        let id = artwork_id(entry);
+        (self.0.held.contains(&id) || self.0.in_library.contains(&entry.id)).then_some(id)
     }
+}
+
+/// The id under which an entry's artwork is served. A picture that travels with its songs has its own id, so a client fetches it once for a
+/// whole album, and its path stays valid while any of those songs is in the queue.
+pub(crate) fn artwork_id(entry: &Entry) -> TrackId {
+    let artwork = entry.label.artwork;
+    artwork.map_or(entry.id.into(), |artwork| artwork.id)
 }
 
 /// The library's song for an entry of the queue, if it has artwork.
@@ -70,7 +71,7 @@ pub(crate) fn library_song_with_artwork(entry: &Entry, catalog: &Catalog) -> Opt
     song.has_artwork().then(|| song.id())
 }
 
-/// The path of a song's artwork in the HTTP API.
-pub(crate) fn artwork_path(song: TrackId) -> String {
-    format!("/api/v1/songs/{song}/cover")
+/// The path of artwork in the HTTP API, by the id of the picture or of its song.
+pub(crate) fn artwork_path(id: TrackId) -> String {
+    format!("/api/v1/songs/{id}/cover")
 }

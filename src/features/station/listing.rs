@@ -115,7 +115,7 @@ pub(crate) fn current(node: &Node, artwork: &ArtworkIndex) -> Current {
             title: text(&entry.label.title),
             artist: text(&entry.label.artist),
             album: text(&entry.label.album),
-            artwork: artwork.song_of(entry),
+            artwork: artwork.id_of(entry),
             duration_ms: entry.expected_frames().map(ms),
             id: Some(id.into()),
             ..song::Song::default()

@@ -75,7 +75,7 @@ impl Request for GetRooms {
     const PERMISSION: Permission = Permission::Read;
 }
 
-/// The artwork of a song in the queue.
+/// The artwork of a song in the queue, by the id of the song or of the picture.
 #[derive(Debug)]
 pub struct GetArtwork(pub TrackId);
 

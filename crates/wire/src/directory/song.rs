@@ -33,7 +33,7 @@ pub struct Song {
     /// Its album, which may be empty.
     #[n(2)]
     pub album: String,
-    /// The song of the queue under whose id the leader serves the artwork.
+    /// The id under which the leader serves the artwork.
     #[n(3)]
     pub artwork: Option<TrackId>,
     /// The position when the listing was sent.

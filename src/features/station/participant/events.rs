@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use super::{Participant, Phase, Role, quorum};
 use crate::base::console::title_of;
 use crate::base::error::AppError;
-use crate::features::station::artwork::{artwork_path, library_song_with_artwork};
+use crate::features::station::artwork::{artwork_id, artwork_path, library_song_with_artwork};
 use crate::features::station::member::MemberOutput;
 use crate::reporting::notice::Notice;
 use lanradio_core::engine::EngineOutput;
@@ -165,7 +165,7 @@ impl Participant {
             album: song
                 .map(|song| sanitize(&song.label.album))
                 .filter(|album| !album.is_empty()),
-            cover: with_artwork.map(|song| artwork_path(song.id.into())),
+            cover: with_artwork.map(|song| artwork_path(artwork_id(song))),
             first_frame,
         });
     }

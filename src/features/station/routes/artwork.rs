@@ -44,7 +44,10 @@ pub(super) fn describe(api: &mut Description) {
         ),
     ] {
         api.get(path, summary)
-            .segment::<LongId>("id", "The song's id in the queue.")
+            .segment::<LongId>(
+                "id",
+                "The song's id in the queue, or the id in its `cover` field.",
+            )
             .query::<ArtworkQuery>()
             .content(&["image/jpeg", "image/png", "image/webp"])
             .revalidated();
