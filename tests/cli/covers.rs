@@ -255,7 +255,12 @@ fn path_of_a_shared_cover_outlives_the_first_song_that_has_it() {
     studio.run("add a.wav b.wav").exits(0);
     let songs = songs_with_covers(at);
     studio.run("remove 1").exits(0);
-    let by_id = |at: usize| format!("/api/v1/songs/{}/cover", songs[at]["id"].as_str().unwrap());
+    let by_id = |song: usize| {
+        format!(
+            "/api/v1/songs/{}/cover",
+            songs[song]["id"].as_str().unwrap()
+        )
+    };
     wait_until("the first song has gone", || {
         fetch(at, &by_id(0), "").0 == 404
     });
