@@ -46,5 +46,7 @@ check:* | clippy:*) # Nothing is linked, so no C is compiled.
 esac
 
 if has_std "$system"; then exec cargo "$command" --locked --target "$triple" "$@"; fi
-# Build the standard library from source. Stable Cargo allows that only with RUSTC_BOOTSTRAP.
+# Build the standard library from source. Stable Cargo allows that only with RUSTC_BOOTSTRAP. That variable makes it compile the macros
+# anew, so in a shared build folder the other systems would be rebuilt each time.
+export CARGO_BUILD_BUILD_DIR=$CARGO_TARGET_DIR/from-source
 RUSTC_BOOTSTRAP=1 exec cargo "$command" -Z build-std --locked --target "$triple" "$@"
