@@ -99,8 +99,8 @@ fn a_few_seeds_break_no_invariant() {
 #[ignore = "slow"]
 fn regression_seeds_break_no_invariant() {
     for seed in [
-        234, 571, 1_281, 1_670, 3_664, 5_836, 7_290, 7_358, 10_950, 13_436, 17_120, 23_588, 39_956,
-        55_649, 75_457, 89_047,
+        234, 571, 716, 740, 1_281, 1_670, 3_664, 5_836, 7_290, 7_358, 10_950, 13_436, 17_120,
+        23_588, 39_956, 55_649, 75_457, 89_047,
     ] {
         let world = run(seed);
         assert!(world.violations.is_empty(), "seed {seed}: {}", world.told());

@@ -36,15 +36,11 @@ impl Model<'_> {
 
     /// The fallback is copied last, so a quick series of crashes or a partition can take every copy of it.
     fn replace_lost_fallback(&mut self) {
-        let can_supply = |host: usize, song: &Entry| {
-            self.world.host_of(song.owner) == Some(host)
-                || self.world.hosts[host].shelf.held_from(song.encoding, 0) >= FALLBACK_FRAMES
-        };
         let is_supplied = self
             .queue()
             .fallback_entries()
             .filter(|song| self.queue().unavailable(song).is_none())
-            .any(|song| self.survivors().any(|host| can_supply(host, song)));
+            .any(|song| self.survives(song, FALLBACK_FRAMES));
         if !is_supplied {
             self.world.excuse(excuses::LOST_FALLBACK);
             let leader = self.leader();
@@ -52,6 +48,14 @@ impl Model<'_> {
             add_fallback(self.world, leader);
             self.world.wake(leader);
         }
+    }
+
+    /// Whether a survivor owns the song, or holds this many of its first frames.
+    fn survives(&self, song: &Entry, frames: u64) -> bool {
+        self.survivors().any(|host| {
+            self.world.host_of(song.owner) == Some(host)
+                || self.world.hosts[host].shelf.held_from(song.encoding, 0) >= frames
+        })
     }
 
     fn holds_fallback(&self, host: usize) -> bool {
@@ -93,6 +97,17 @@ impl Model<'_> {
         self.run_up_to(delay);
         self.world.count(Counter::LeadersKilled, 1);
         self.crash(leader, std::slice::from_ref(&given));
+        // A clear keeps a song that was chosen before it only if that can still play.
+        let current = self
+            .reference
+            .current
+            .and_then(|song| self.queue().get(song));
+        let lost = current.filter(|song| matches!(edit, Edit::Clear) && !self.survives(song, 1));
+        if let Some(song) = lost.map(|song| song.id) {
+            self.world.excuse(excuses::UNCERTAIN_SONG);
+            self.uncertain.insert(song);
+        }
+        self.replace_lost_fallback();
         let is_exact = host != leader && was_predictable && self.is_predictable(edit);
         self.await_outcome(&given);
         self.settle("Q3", is_exact);
