@@ -118,6 +118,7 @@ impl Run {
             self.check_confirmations()?;
             while self.world.step(until_us) {
                 self.check_confirmations()?;
+                self.follow_handovers()?;
             }
         }
         self.recover(flaw);
@@ -202,8 +203,7 @@ impl Run {
                 world.count(Counter::AppliedEdits);
             }
             if confirmation.is_stored {
-                let has_it = |host: &usize| open.is_in(&world.hosts[*host].disk.document());
-                let holders: Vec<usize> = (0..world.hosts.len()).filter(has_it).collect();
+                let holders = open.holders(world);
                 if holders.is_empty() {
                     return Err(("D1", format!("{:?} is on no disk", open.setting)));
                 }
@@ -220,6 +220,25 @@ impl Run {
             let editor = world.hosts[open.editor.0].process.as_ref();
             editor.is_some_and(|editor| editor.site.process() == open.editor.1)
         });
+        Ok(())
+    }
+
+    /// D5: a node that is not resident deletes its file once a resident has stored the site. Other disks must have its edits by then.
+    fn follow_handovers(&mut self) -> Verdict {
+        let hosts = &self.world.hosts;
+        let has_handed_over =
+            |host: &usize| !hosts[*host].is_resident && hosts[*host].disk.file.is_empty();
+        for (open, holders) in &mut self.stored {
+            if holders.iter().any(has_handed_over) {
+                *holders = open.holders(&self.world);
+            }
+            if holders.is_empty() {
+                return Err((
+                    "D5",
+                    format!("{:?} was deleted from its last disk", open.setting),
+                ));
+            }
+        }
         Ok(())
     }
 
@@ -324,6 +343,12 @@ impl Run {
 }
 
 impl Open {
+    /// The hosts that have this edit on their disks.
+    fn holders(&self, world: &World) -> Vec<usize> {
+        let has_it = |host: &usize| self.is_in(&world.hosts[*host].disk.document());
+        (0..world.hosts.len()).filter(has_it).collect()
+    }
+
     /// Whether `document` has these fields or later versions of them.
     fn is_in(&self, document: &Document) -> bool {
         self.fields
@@ -342,6 +367,15 @@ fn a_few_seeds_break_no_invariant() {
     for seed in 0..3 {
         let (verdict, _) = run(seed, None);
         assert!(verdict.is_ok(), "seed {seed}: {verdict:?}");
+    }
+}
+
+/// Seeds beyond the usual sample that once failed.
+#[test]
+#[ignore = "slow"]
+fn regression_seeds_break_no_invariant() {
+    for seed in [78, 86] {
+        assert_eq!(run(seed, None).0, Ok(()), "seed {seed}");
     }
 }
 
