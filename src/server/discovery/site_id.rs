@@ -148,7 +148,7 @@ mod tests {
         site
     }
 
-    /// `file`, with further resident speakers. Like a file of release 0.1.2, it has no identity.
+    /// `file`, with further resident speakers. It has the identity that all files of release 0.1.2 are given.
     fn with_speakers(mut file: Contents, speakers: &[u64]) -> Contents {
         let field = Field {
             stamp: Stamp {
@@ -161,6 +161,12 @@ mod tests {
             let key = Key::new("speakers", &format!("{speaker:016x}"), "resident");
             file.document.merge(&key, &field);
         }
+        file.identity = Some(lanradio_wire::site::Identity {
+            id: 0,
+            residents: 2,
+            has_settings: false,
+            since_min: 0,
+        });
         file
     }
 

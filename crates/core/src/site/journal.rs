@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::document::Document;
 use super::framing::{frame, records};
-use super::{saved, schema};
+use super::{membership, saved, schema};
 use lanradio_wire::appended;
 use lanradio_wire::site::{Field, Identity, Key, Storage};
 use lanradio_wire::time::Instant;
@@ -61,6 +61,10 @@ impl Contents {
         let mut contents = Contents::parse(bytes);
         saved::migrate(&mut contents.document);
         schema::keep_loud_rooms(&mut contents.document);
+        // Only these files can be from release 0.1.2. A newer one lacks an identity if its node was stopped before it had found a site.
+        contents.identity = contents
+            .identity
+            .or_else(|| membership::inherit(&contents.document));
         contents.is_intact = false;
         contents
     }
@@ -350,6 +354,17 @@ mod tests {
             self.file.extend(bytes);
             self.journal.handle_written(true, now);
         }
+    }
+
+    #[test]
+    fn only_an_old_file_without_an_identity_counts_as_a_site_of_release_0_1_2() {
+        let key = Key::new("speakers", "0000000000000005", "resident");
+        let changes = vec![(key, Some(Value::Flag(true)))];
+        let fields = Document::default().stamp(changes, NodeId(1), None).unwrap();
+        let file = frame(&fields);
+        assert_eq!(Contents::parse(&file).identity, None);
+        let old = Contents::parse_version_3(&file).identity.unwrap();
+        assert_eq!((old.id, old.residents), (0, 1));
     }
 
     #[test]

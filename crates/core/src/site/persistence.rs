@@ -4,16 +4,14 @@
 
 use super::journal::{Contents, Journal};
 use super::schema::Row;
-use super::{Document, Output, Site, membership, saved};
+use super::{Document, Output, Site, saved};
 use lanradio_wire::site::Storage;
 use lanradio_wire::time::Instant;
 
 impl Site {
     /// Handles the contents of the file, which are empty if it is missing or unreadable.
     pub fn handle_read(&mut self, contents: &Contents) {
-        let stored = contents
-            .identity
-            .or_else(|| membership::inherit(&contents.document));
+        let stored = contents.identity;
         // A slow disk may answer only after the node has joined another site.
         if let Some((own, stored)) = self.presence.identity.zip(stored)
             && own.id != stored.id
