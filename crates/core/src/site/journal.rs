@@ -61,7 +61,7 @@ impl Contents {
         let mut contents = Contents::parse(bytes);
         saved::migrate(&mut contents.document);
         schema::keep_loud_rooms(&mut contents.document);
-        // Only these files can be from release 0.1.2. A newer one lacks an identity if its node was stopped before it had found a site.
+        // Only a file of version 3 can be from release 0.1.2. A newer file has no identity if its node was stopped before it had a site.
         contents.identity = contents
             .identity
             .or_else(|| membership::inherit(&contents.document));

@@ -97,7 +97,7 @@ impl Model<'_> {
         self.run_up_to(delay);
         self.world.count(Counter::LeadersKilled, 1);
         self.crash(leader, std::slice::from_ref(&given));
-        // A clear keeps a song that was chosen before it only if that can still play.
+        // A clear keeps the current song only if a survivor can supply that song.
         let current = self
             .reference
             .current
