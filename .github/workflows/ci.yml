@@ -19,13 +19,13 @@ jobs:
       image: rust:1.100-bookworm
       options: --privileged --init --shm-size 1g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      # uv fetches the Python that `make lint` needs.
-      - uses: astral-sh/setup-uv@v7
+      # uv fetches the Python that `make lint` needs. This action has no major tags.
+      - uses: astral-sh/setup-uv@v10.4.2
       # Caches the compiled dependencies and cargo-nextest.
       - uses: Swatinem/rust-cache@v2
         with:
@@ -40,7 +40,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup default 1.100
       - uses: Swatinem/rust-cache@v2
         with:
@@ -52,6 +52,6 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup default 1.100
       - run: make check-dependencies check-advisories
