@@ -1,4 +1,4 @@
-// The code that is served unchanged and is not checked: Preact 10.29.8 and htm 3.1.1 from npm, and BLAKE3. vendor.d.ts has its types.
+// The code that is served unchanged and is not checked: Preact 11.3.1 and htm 3.1.1 from npm, and BLAKE3. vendor.d.ts has its types.
 
 import htm from './htm.min.js';
 import { h } from './preact.min.js';
