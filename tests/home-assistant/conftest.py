@@ -45,7 +45,10 @@ def assistant(building, tmp_path_factory):
     finally:
         assistant.stop()
     # Home Assistant only logs crashes, blocking calls and deprecated calls.
-    complaints = r"custom_components/lanradio/|Detected .*lanradio|lanradio does not"
+    complaints = (
+        r"custom_components/lanradio/|Detected .*lanradio|lanradio does not"
+        r"|deprecated .* from lanradio"
+    )
     assert not re.findall(f".*(?:{complaints}).*", assistant.log.read_text())
 
 

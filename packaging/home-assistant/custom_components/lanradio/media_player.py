@@ -7,14 +7,12 @@ from typing import Any, override
 
 from homeassistant.components import media_source
 from homeassistant.components.media_player import (
-    ATTR_MEDIA_ANNOUNCE,
-    ATTR_MEDIA_ENQUEUE,
-    ATTR_MEDIA_EXTRA,
     BrowseError,
     BrowseMedia,
     MediaPlayerDeviceClass,
     MediaPlayerEntity,
     MediaPlayerEntityFeature,
+    MediaPlayerServiceArgument,
     MediaPlayerState,
     MediaType,
     RepeatMode,
@@ -362,9 +360,10 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
         self, media_type: MediaType | str, media_id: str, **kwargs: Any
     ) -> None:
         """Make an announcement in the room, or play music on its station."""
+        is_announcement = kwargs.get(MediaPlayerServiceArgument.ANNOUNCE)
         # The media browser plays speech without marking it as an announcement.
-        if kwargs.get(ATTR_MEDIA_ANNOUNCE) or media_id.startswith(SPEECH_PREFIX):
-            extra = kwargs.get(ATTR_MEDIA_EXTRA, {})
+        if is_announcement or media_id.startswith(SPEECH_PREFIX):
+            extra = kwargs.get(MediaPlayerServiceArgument.EXTRA, {})
             # A refusal would silence a doorbell that also rings on other brands.
             if "volume" in extra:
                 LOGGER.warning(
@@ -378,7 +377,8 @@ class RoomPlayer(LanradioEntity[SiteCoordinator], MediaPlayerEntity):
                 )
             return
 
-        music = Music(media_type, media_id, kwargs.get(ATTR_MEDIA_ENQUEUE))
+        enqueue = kwargs.get(MediaPlayerServiceArgument.ENQUEUE)
+        music = Music(media_type, media_id, enqueue)
         with action_errors():
             new_station = await self._playback.async_enqueue(self._caller(), music)
         if new_station is not None:
