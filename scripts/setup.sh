@@ -235,14 +235,23 @@ install_mdbook() { # into the target folder, unless mdBook 0.5 is on the PATH
     cargo install --locked --debug --root "$books" --no-default-features --features search --version 0.5.4 mdbook >&2
 }
 
+is_at_least() { # is_at_least PROGRAM VERSION
+    found=$("$1" --version 2>/dev/null | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1)
+    [ "$(printf '%s\n' "$2" "$found" | sort -V | head -n 1)" = "$2" ]
+}
+
 install_checker() { # install_checker PROGRAM VERSION: into the target folder, unless it is on the PATH
     prefix=$target/$1
-    if has "$1" || [ -x "$prefix/bin/$1" ]; then return; fi
+    if has "$1"; then # make prefers this one
+        is_at_least "$1" "$2" || stop "$(command -v "$1") is too old, $2 or newer is needed: update or remove it"
+        return
+    fi
+    if is_at_least "$prefix/bin/$1" "$2"; then return; fi
     say "installing $1 into $prefix"
-    if has micromamba; then
+    if [ "$1" = cargo-deny ]; then # conda-forge may have only an older release
+        cargo install --locked --debug --force --root "$prefix" --version "^$2" "$1" >&2
+    elif has micromamba; then
         micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$1=$2" >&2
-    elif [ "$1" = cargo-deny ]; then
-        cargo install --locked --debug --root "$prefix" --version "^$2" "$1" >&2
     else
         stop "$1 is missing: put it on the PATH, or install micromamba, which fetches it"
     fi
@@ -250,7 +259,7 @@ install_checker() { # install_checker PROGRAM VERSION: into the target folder, u
 
 check_rust
 case $level in
-cargo-deny) install_checker cargo-deny 0.19; exit ;;
+cargo-deny) install_checker cargo-deny 0.22; exit ;;
 actionlint) install_checker actionlint 1.7; exit ;;
 esac
 [ "$level" != manual ] || { install_mdbook && exit; } || stop "could not install mdBook 0.5: see the messages above"
