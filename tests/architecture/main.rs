@@ -11,6 +11,7 @@ mod layout;
 mod messages;
 mod roles;
 mod tokens;
+mod variants;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 //! The encoding of messages between nodes: CBOR (RFC 8949), with a struct's fields in an array.
 //!
 //! A field's number is its position in that array. A reader skips the fields that it does not know, at any depth, so a message grows by
-//! appending a field that is an `Option` or has `#[cbor(default)]`. A number is never given to another field. An unknown variant of an
-//! enum is an error, unless the field that holds it is an `Option`.
+//! appending a field that is an `Option` or has `#[cbor(default)]`. A number is never given to another field. A reader cannot skip an
+//! unknown variant of an enum, not even in an `Option`, so a new variant that is not a message raises the protocol's number.
 
 use minicbor::{Decode, Decoder, Encode};
 

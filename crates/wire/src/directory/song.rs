@@ -8,7 +8,7 @@ use crate::control::MAX_TEXT_BYTES;
 /// The highest position and length, about 35 years. Sums of them stay exact in JSON.
 pub const MAX_SONG_MS: u64 = 1 << 40;
 
-/// What a listing says about the current song. New variants go at the end.
+/// What a listing says about the current song.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(flat)]
 pub enum Current {
