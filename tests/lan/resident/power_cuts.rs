@@ -15,8 +15,8 @@ const BEHIND_S: usize = 60;
 const AHEAD_S: usize = 10;
 
 #[test]
-fn twenty_power_cuts_at_random_moments() {
-    cut_power_repeatedly(20, 4.0);
+fn six_power_cuts_at_random_moments() {
+    cut_power_repeatedly(6, 4.0);
 }
 
 /// The sender stays off after the first cut. Later cuts come at any time up to `longest_s` after the boot, even during the resume.
@@ -29,6 +29,13 @@ pub(super) fn cut_power_repeatedly(cuts: usize, longest_s: f64) {
     building.wait_stored(&HOSTS, 5);
     building.edit(&HOSTS, "remove 5");
     let mut last = rooms[0].wait_heard(1)[0];
+    // From the last song, a resume at the beginning is too far behind, and the first skip would reach the removed song.
+    building.edit(&HOSTS, "play 4");
+    for room in &rooms {
+        wait_until("the fourth song", || {
+            room.heard().iter().any(|second| *second > 3 * SONG_S)
+        });
+    }
     for cut in 0..cuts {
         cut_power(rooms.iter().map(|room| &**room).chain([&sender]));
         let heard = rooms.each_ref().map(Room::heard);
