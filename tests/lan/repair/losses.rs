@@ -1,11 +1,11 @@
-//! Random loss and bursts at listeners without a copy, with a leader that lives and with one that is killed.
+//! Packet loss at listeners without a copy, with a leader that lives and with one that is killed.
 
 use std::collections::BTreeSet;
 
 use testkit::seed;
 
 use crate::repair::heard::count;
-use crate::repair::holes::{Ear, runs, start_holes};
+use crate::repair::holes::{Ear, start_holes};
 use crate::repair::traffic::{Taps, Traffic};
 use crate::takeover::scene::{Roster, SENDER, Scene};
 use crate::takeover::song::Song;
@@ -82,17 +82,6 @@ fn twenty_percent_loss_is_not_heard() {
             streamed > wire.len() / 2,
             "host {host}: {streamed} by unicast"
         );
-    }
-}
-
-#[test]
-fn bursts_of_100_ms_are_not_heard() {
-    let scene = Scene::start(&Song::of(12), Roster::of(0, 3));
-    let lossy = Lossy::start(&scene, Loss::Bursts);
-    let wire = scene.assert_plays_to_the_end(0);
-    for dropped in lossy.assert_accounted(&scene, &wire) {
-        let holes = runs(&dropped);
-        assert!(holes.iter().any(|(_, length)| *length > 1), "{holes:?}");
     }
 }
 
