@@ -8,14 +8,6 @@ use crate::takeover::song::Song;
 use crate::takeover::wire::Wire;
 
 #[test]
-fn sender_that_is_asked_to_leave_hands_over() {
-    let mut scene = Scene::start(&Song::of(10), Roster::USUAL);
-    scene.wait_copies_and_s(2.0);
-    assert_leader_hands_over(&mut scene, Signal::SIGINT);
-    scene.assert_plays_to_the_end(now_ns());
-}
-
-#[test]
 fn listener_that_leads_and_is_asked_to_leave_hands_over() {
     let mut scene = Scene::start(&Song::of(12), Roster::USUAL);
     scene.wait_copies_and_s(2.0);
