@@ -1,4 +1,6 @@
 //! lanradio plays streams from ffmpeg and GStreamer, with any frame size and across a restart of the sender.
+//!
+//! A short, the usual and a long frame size are enough here: `playout::external_rtp` plays all of them in virtual time.
 
 use nix::sys::signal::Signal;
 use testkit::music::{self, Music};
@@ -172,22 +174,6 @@ fn ffmpegs_frames_of_20_ms_are_played_without_a_hole() {
 fn ffmpegs_frames_of_2_5_ms_are_played_without_a_hole() {
     let options = "-b:a 128k -application lowdelay -frame_duration 2.5";
     plays(ffmpeg("ffmpeg 2.5 ms", options, 2));
-}
-
-#[test]
-fn ffmpegs_frames_of_5_and_10_ms_are_played_without_a_hole() {
-    for ms in [5, 10] {
-        let options = format!("-b:a 128k -frame_duration {ms}");
-        plays(ffmpeg("ffmpeg 5 and 10 ms", &options, 2));
-    }
-}
-
-#[test]
-fn ffmpegs_frames_of_40_and_60_ms_are_played_without_a_hole() {
-    plays(ffmpeg("ffmpeg 40 ms", "-b:a 128k -frame_duration 40", 2));
-    // ffmpeg exits on a packet of more than 1,460 bytes, which 60 ms at 128 kbit/s sometimes exceed.
-    let options = "-b:a 96k -vbr off -frame_duration 60";
-    plays(ffmpeg("ffmpeg 60 ms", options, 2));
 }
 
 #[test]
