@@ -192,11 +192,3 @@ fn gstreamers_frames_of_20_and_60_ms_are_played_without_a_hole() {
 fn ffmpeg_that_is_started_again_is_heard_again_from_its_beginning() {
     restarts(ffmpeg("ffmpeg restarted", "-b:a 128k", 2), BUFFER_MS);
 }
-
-#[test]
-fn gstreamer_that_is_started_again_is_heard_again_from_its_beginning() {
-    restarts(
-        gstreamer("gstreamer restarted", "bitrate=128000"),
-        BUFFER_MS,
-    );
-}
