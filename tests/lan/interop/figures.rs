@@ -23,5 +23,5 @@ fn restarted_sender_is_heard_again_within_a_second() {
 #[test]
 #[ignore = "measured by make figures"]
 fn other_players_hear_no_frame_twice_during_a_takeover() {
-    play_to_others(&Lan::new(8), true, 20);
+    play_to_others(&Lan::new(8), 20);
 }

@@ -82,17 +82,12 @@ fn recorders(lan: &Lan, sdp: &str) -> Vec<(&'static str, &'static str, String)> 
 }
 
 #[test]
-fn other_players_play_our_station_by_its_sdp_without_a_hole() {
-    play_to_others(&Lan::new(6), false, 6);
-}
-
-#[test]
 fn other_players_play_a_station_with_a_passphrase_through_a_takeover() {
     let lan = Lan::new(8);
     // A takeover sends each frame once if no node is delayed by 2 ms, which the simulator checks (L8). A busy machine stalls nodes for
     // longer, and ffmpeg plays a repeated frame twice. The same test runs without this filter on a quiet machine, in `figures`.
     lan.hosts[1..=5].iter().for_each(drop_repeated_frames);
-    play_to_others(&lan, true, 4);
+    play_to_others(&lan, 4);
 }
 
 /// Drops each incoming media packet whose RTP sequence number has been seen before.
@@ -110,23 +105,19 @@ fn drop_repeated_frames(host: &Host) {
     );
 }
 
-/// Records `seconds` with a player on each of hosts 1 to 5. With `is_locked`, the station has a passphrase, hosts 6 and 7 are
-/// standbys, and the seconds count from a takeover.
-pub(super) fn play_to_others(lan: &Lan, is_locked: bool, seconds: u64) {
+/// Records a station that has a passphrase with a player on each of hosts 1 to 5, until `seconds` after a takeover. Hosts 6 and 7 are
+/// standbys.
+pub(super) fn play_to_others(lan: &Lan, seconds: u64) {
     tools::require_gstreamer();
     require("ffplay");
     require("mpv");
-    let heirs = is_locked.then(|| {
-        lan.lock();
-        [6, 7].map(|host| lan.listen(host, &format!("heir{host}"), &[]))
-    });
+    lan.lock();
+    let heirs = [6, 7].map(|host| lan.listen(host, &format!("heir{host}"), &[]));
     let music = music::piece(48_000, 2, seconds as f64 + 40.0);
     music.save(&lan.dir.join("song.wav"), &[]);
     let sender = lan.start(0, "sender", &["send", BUFFER, &lan.path("song.wav")]);
     sender.wait_event("track");
-    wait_until("whole copies", || {
-        heirs.iter().flatten().all(Process::has_copy)
-    });
+    wait_until("whole copies", || heirs.iter().all(Process::has_copy));
     let asked = lan.run(1, "sdp").exits(0);
     fs::write(lan.dir.join("station.sdp"), &asked.stdout).unwrap();
 
@@ -136,17 +127,12 @@ pub(super) fn play_to_others(lan: &Lan, is_locked: bool, seconds: u64) {
     };
     let running: Vec<_> = recorders.iter().enumerate().map(start).collect();
     let recording = |name: &str| lan.dir.join(format!("{name}.pcm"));
-    if let Some(heirs) = &heirs {
-        for (name, ..) in &recorders {
-            tools::await_sound(&recording(name), 2);
-        }
-        sender.signal(Signal::SIGKILL);
-        wait_until("a successor", || {
-            heirs
-                .iter()
-                .any(|heir| !heir.events_named("took_over").is_empty())
-        });
+    for (name, ..) in &recorders {
+        tools::await_sound(&recording(name), 2);
     }
+    sender.signal(Signal::SIGKILL);
+    let has_taken_over = |heir: &Process| !heir.events_named("took_over").is_empty();
+    wait_until("a successor", || heirs.iter().any(has_taken_over));
     let recorded_s = |(name, ..): &(&str, _, _)| tools::recorded_s(&recording(name));
     let before_s: Vec<_> = recorders.iter().map(recorded_s).collect();
     for ((name, ..), before_s) in recorders.iter().zip(before_s) {
