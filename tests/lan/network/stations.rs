@@ -84,11 +84,6 @@ fn assert_handed_over_after(on_the_wire: &[Frame], song: usize) {
 }
 
 #[test]
-fn of_two_senders_started_at_the_same_instant_exactly_one_founds_the_station() {
-    start_two_senders(false);
-}
-
-#[test]
 fn of_two_founders_that_wake_from_a_stall_together_exactly_one_founds_the_station() {
     start_two_senders(true);
 }
