@@ -1,6 +1,6 @@
 //! Stored data of earlier releases: a resident's state directory, a site backup and an exported timetable, in `tests/fixtures`.
 //!
-//! 0.1.2 wrote format 3, and so on up to 0.1.5, which wrote format 6. All hold the same café, to which each adds what was new in it.
+//! 0.1.2 wrote format 3, and so on up to 0.2.0, which wrote format 7. All hold the same café, to which each adds what was new in it.
 
 mod queues;
 mod writing;
@@ -18,6 +18,7 @@ const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/form
 const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-4");
 const FORMAT_5: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-5");
 const FORMAT_6: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-6");
+const FORMAT_7: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-7");
 const UPLOAD_HZ: f64 = 700.0;
 const SONG_HZ: f64 = 500.0;
 const SOUND_HZ: f64 = 1_000.0;
@@ -52,6 +53,15 @@ const SITE_SINCE_FORMAT_4: [(&str, &str); 4] = [
 const SITE_SINCE_FORMAT_5: [(&str, &str); 1] = [("rooms --json", r#""unicast":true"#)];
 /// What format 6 adds to the site's document: the guests' networks.
 const SITE_SINCE_FORMAT_6: [(&str, &str); 1] = [("rooms --json", "10.88.0.0/24")];
+/// What format 7 adds to the rules: music for one room, with a ramp and a volume.
+const RULES_SINCE_FORMAT_7: [(&str, &str); 3] = [
+    ("schedule --json", r#""ramp":"2m""#),
+    ("schedule --json", r#""volume":15"#),
+    (
+        "schedule --json",
+        r#""rooms":["Terrace"],"station":null,"label":"Breakfast""#,
+    ),
+];
 
 #[test]
 fn state_directory_of_format_3_opens_with_its_site_queue_library_songs_and_sounds() {
@@ -79,6 +89,32 @@ fn state_directory_of_format_6_also_keeps_the_guest_networks() {
 }
 
 #[test]
+fn state_directory_of_format_7_opens_with_all_that_format_6_has() {
+    let building = Building::new(1);
+    let _room = open_state_directory_since_format_4(&building, FORMAT_7);
+    expect(&building, &SITE_SINCE_FORMAT_5);
+    expect(&building, &SITE_SINCE_FORMAT_6);
+}
+
+#[test]
+fn state_directory_of_format_7_keeps_sleep_a_rules_volume_and_the_undo_history() {
+    let building = Building::new(1);
+    copy(format!("{FORMAT_7}/state"), building.disk(0));
+    let _room = start_room(&building, "");
+    building.wait_rooms(0, |rooms| {
+        let mut rooms = rooms.iter();
+        rooms.any(|room| room["name"] == "Terrace" && room["asleep"] == true)
+    });
+    expect(&building, &RULES_SINCE_FORMAT_7);
+    // The latest change removed a radio, and the one before it had added that radio.
+    for is_listed in [true, false] {
+        building.run(0, "site undo");
+        let radios = building.output_of(binary(), 0, "radio");
+        assert_eq!(radios.contains("Removed"), is_listed, "{radios}");
+    }
+}
+
+#[test]
 fn backup_of_format_3_is_imported() {
     import_backup(&Building::new(1), FORMAT_3, "");
 }
@@ -103,23 +139,36 @@ fn backup_of_format_6_also_restores_the_guest_networks() {
 }
 
 #[test]
+fn backup_of_format_7_also_restores_a_rules_volume() {
+    let building = Building::new(1);
+    let _room = import_backup_since_format_5(&building, FORMAT_7);
+    expect(&building, &SITE_SINCE_FORMAT_6);
+    expect(&building, &RULES_SINCE_FORMAT_7);
+}
+
+#[test]
 fn exported_timetable_of_format_3_is_imported() {
-    import_timetable(FORMAT_3);
+    import_timetable(FORMAT_3, &[]);
 }
 
 #[test]
 fn exported_timetable_of_format_4_is_imported() {
-    import_timetable(FORMAT_4);
+    import_timetable(FORMAT_4, &[]);
 }
 
 #[test]
 fn exported_timetable_of_format_5_is_imported() {
-    import_timetable(FORMAT_5);
+    import_timetable(FORMAT_5, &[]);
 }
 
 #[test]
 fn exported_timetable_of_format_6_is_imported() {
-    import_timetable(FORMAT_6);
+    import_timetable(FORMAT_6, &[]);
+}
+
+#[test]
+fn exported_timetable_of_format_7_also_has_a_rules_volume() {
+    import_timetable(FORMAT_7, &RULES_SINCE_FORMAT_7);
 }
 
 fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) {
@@ -235,14 +284,15 @@ fn import_backup_since_format_5(building: &Building, fixture: &str) -> Process {
     room
 }
 
-fn import_timetable(fixture: &str) {
+/// Imports the fixture's timetable, and checks what every format stores and `more_rules`.
+fn import_timetable(fixture: &str, more_rules: &[(&str, &str)]) {
     let building = Building::new(1);
     // An exported timetable holds only the names of its music and sounds.
     building.write_song("music/Jazz/first.wav", 1, SONG_HZ);
     let library = building.lan.path("music");
     let _room = building.room(
         0,
-        "spare",
+        "Terrace",
         &format!("--resident --clock trusted --library {library}"),
     );
     expect(&building, &[("search first", "first")]);
@@ -254,4 +304,5 @@ fn import_timetable(fixture: &str) {
     );
     building.run(0, &format!("schedule import {fixture}/timetable.csv"));
     expect(&building, &RULES);
+    expect(&building, more_rules);
 }

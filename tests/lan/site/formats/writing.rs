@@ -6,7 +6,7 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 use testkit::{Process, binary};
 
-use super::{FORMAT_6, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
+use super::{FORMAT_7, SONG_HZ, SOUND_HZ, UPLOAD_HZ, copy, site_id};
 use crate::site::building::Building;
 
 const CALENDAR: &str = "\
@@ -24,12 +24,21 @@ END:VCALENDAR
 
 #[test]
 #[ignore = "writes the fixture"]
-fn format_6() {
-    write(FORMAT_6, |building, rooms| {
-        add_format_4(FORMAT_6, building, rooms);
-        for line in ["site separate-streams on", "site networks 10.88.0.0/24"] {
+fn format_7() {
+    write(FORMAT_7, |building, rooms| {
+        add_format_4(FORMAT_7, building, rooms);
+        for line in [
+            "site separate-streams on",
+            "site networks 10.88.0.0/24",
+            "schedule add 2031-03-04_07:00-07:30 --play Jazz --room Terrace --volume 15 --ramp 2m --label Breakfast",
+            // These two are the latest changes in the undo history.
+            "radio add Removed http://radio.invalid/removed",
+            "radio remove Removed",
+            "sleep 1s --room Terrace",
+        ] {
             building.output_of(binary(), 0, line);
         }
+        building.wait_output(binary(), 0, "rooms --json", r#""asleep":true"#);
     });
 }
 
