@@ -142,6 +142,9 @@ look() {
         # The page's tests use it. Ubuntu's is a snap, which does not see their files: there they fail.
         { has chromium && has chromedriver; } || need "Chromium and its driver" \
             "chromium chromium-driver" "chromium chromedriver" chromium -
+        # Most of those tests use this if they find it, and then take far less CPU time. Debian has a package.
+        has chromium-headless-shell || ! grep -qs '^ID=debian' /etc/os-release ||
+            need "Chromium's headless shell" chromium-headless-shell - - -
         # Apps for MPD control our station in the tests of the command line.
         { has mpc && has ncmpcpp && has tmux; } || need "clients for MPD" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" "mpc ncmpcpp tmux" -
         has mpd || need "MPD, to compare with" mpd mpd mpd -

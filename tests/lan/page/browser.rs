@@ -13,8 +13,10 @@ use std::time::{Duration, Instant};
 use nix::unistd::Uid;
 use serde_json::{Value, json};
 use socket2::{Domain, Socket, Type};
-use testkit::{Studio, TIMEOUT, require};
+use testkit::{Studio, TIMEOUT, find_program, require};
 
+/// Chromium's engine without the browser around it, which takes most of the CPU time of a short test. Not every system has it.
+const HEADLESS_SHELL: &str = "chromium-headless-shell";
 /// Chromium's flags. The browser must make no requests to the internet.
 const CHROMIUM_FLAGS: [&str; 9] = [
     "--headless",
@@ -38,7 +40,6 @@ pub(crate) struct Browser {
     driver: Child,
     /// The URL of the WebDriver session.
     session: String,
-    profile: PathBuf,
 }
 
 impl Browser {
@@ -49,22 +50,33 @@ impl Browser {
 
     /// Like `open`, but starts `driver`, so that the caller can set its environment.
     pub(crate) fn open_with(driver: Command, dir: &Path, url: &str) -> Browser {
+        Browser::start(driver, find_program(HEADLESS_SHELL), dir, url)
+    }
+
+    /// Like `open_with`, but always in the whole Chromium, which has real tabs and plays on a sound server.
+    pub(crate) fn open_whole(driver: Command, dir: &Path, url: &str) -> Browser {
+        Browser::start(driver, None, dir, url)
+    }
+
+    /// Starts `program`, or else the driver's default, which is the whole Chromium.
+    fn start(mut driver: Command, program: Option<PathBuf>, dir: &Path, url: &str) -> Browser {
         require("chromium");
+        // The driver makes the browser's profile there, so it is removed with the test's folder.
+        driver.env("TMPDIR", dir);
         let (driver, port) = start_driver(driver);
-        let profile = dir.join(format!("chromium-{port}"));
-        fs::create_dir(&profile).unwrap();
         let mut args: Vec<String> = CHROMIUM_FLAGS.map(String::from).into();
-        args.push(format!("--user-data-dir={}", profile.display()));
         if Uid::effective().is_root() {
             args.push("--no-sandbox".into());
         }
         let mut browser = Browser {
             driver,
             session: format!("http://127.0.0.1:{port}/session"),
-            profile,
         };
-        let options = json!({ "args": args });
-        let wanted = json!({ "browserName": "chrome", "goog:chromeOptions": options });
+        let mut options = json!({ "args": args });
+        if let Some(program) = program {
+            options["binary"] = json!(program);
+        }
+        let wanted = json!({ "goog:chromeOptions": options });
         let begun = browser.ask("", &json!({ "capabilities": { "alwaysMatch": wanted } }));
         browser.session += &format!("/{}", begun["sessionId"].as_str().unwrap());
         let phone = json!({ "width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true });
@@ -308,7 +320,6 @@ impl Drop for Browser {
         let _ = ureq::delete(&self.session).call();
         let _ = self.driver.kill();
         let _ = self.driver.wait();
-        let _ = fs::remove_dir_all(&self.profile);
     }
 }
 

@@ -157,7 +157,7 @@ fn listening_page_asks_for_nothing_until_music_is_on() {
     let studio = Studio::new();
     let desk = Desk::start();
     let room = desk.node(&studio, 1, "listen");
-    let phone = Browser::open_with(desk.client("chromedriver", 2), &studio.dir, &room.page());
+    let phone = Browser::open_whole(desk.client("chromedriver", 2), &studio.dir, &room.page());
     phone.shows("#title", &["Nothing is playing"]);
     phone.run(
         "const original = fetch;
@@ -186,7 +186,7 @@ fn listen_at(studio: &Studio, desk: &Desk, url: &str) -> Browser {
     // A page that plays needs its main thread in time, so it has some priority over other tests.
     let mut driver = desk.client("nice", 2);
     driver.args(["-n", "-5", "chromedriver"]);
-    let phone = Browser::open_with(driver, &studio.dir, url);
+    let phone = Browser::open_whole(driver, &studio.dir, url);
     phone.wait("['music', 'Live'].includes($('#title').textContent)");
     phone.click("#here");
     wait_for_sound(desk);
