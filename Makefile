@@ -17,7 +17,7 @@ FUZZ_SECONDS ?= 60
 PREFIX ?= $(HOME)/.local
 TARGET := $(abspath $(or $(CARGO_TARGET_DIR),target))
 
-.PHONY: help demo install test test-slow lint check-systems check-windows check-macos check-dependencies check-advisories check-workflows test-lan test-box figures soak fuzz test-fuzz release-check proof packages bench instructions manual reference openapi music clean
+.PHONY: help demo install test test-slow lint lint-quick lint-rust check-systems check-windows check-macos check-dependencies check-advisories check-workflows test-lan test-box figures soak fuzz test-fuzz release-check proof packages bench instructions manual reference openapi music clean
 # The jobs of `proof` would disturb each other's timing.
 .NOTPARALLEL:
 
@@ -62,10 +62,15 @@ test-slow:
 	@scripts/setup.sh test
 	@scripts/test.sh slow
 
-lint:
+lint: lint-quick lint-rust check-windows
+
+lint-quick:
 	@scripts/setup.sh lint
 	@scripts/lint.sh
-	@$(MAKE) --no-print-directory check-windows
+
+lint-rust:
+	@scripts/setup.sh lint
+	@scripts/lint-rust.sh
 
 check-systems: check-windows check-macos
 

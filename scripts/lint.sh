@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks formatting, lints and documentation for this platform. The cheapest checks come first.
+# Runs the lints that compile nothing: formatting, and the linters for scripts, C, the web page and Python. The cheapest come first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -19,9 +19,6 @@ check_shared_build() {
     return 1
 }
 
-# With the tests' profile, the build scripts and macros are compiled only once for both.
-workspace=(--workspace --locked --profile "${TEST_PROFILE:-dev}")
-
 check_shared_build
 set -x
 cargo fmt --all --check
@@ -30,10 +27,3 @@ shellcheck --external-sources "${scripts[@]}"
 cppcheck --quiet --error-exitcode=1 --enable=warning,portability benches/figures/slow_share.c tests/lan/boxes/cards.c tests/lan/pipewire/speaker.c
 scripts/lint-page.sh
 scripts/lint-python.sh
-cargo clippy "${workspace[@]}" --all-features --all-targets -- -D warnings
-# --all-targets and --tests leave out a test program with `test = false`, and Cargo ignores --test beside either.
-cargo clippy "${workspace[@]}" --all-features --test lan -- -D warnings
-RUSTDOCFLAGS="-D warnings" cargo doc "${workspace[@]}" --all-features --no-deps
-# Clippy links nothing, so libopus and libFuzzer are not compiled.
-CMAKE=true CUSTOM_LIBFUZZER_PATH=unused/libfuzzer.a cargo clippy --locked --manifest-path fuzz/Cargo.toml \
-    --target-dir "${CARGO_TARGET_DIR:-target}/fuzz-lint" --all-targets -- -D warnings

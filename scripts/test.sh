@@ -31,6 +31,12 @@ for path in {.,crates/*}/tests/{*.rs,*/main.rs}; do
     case $name in cli | lan) ;; *) cpu_bound+=(--test "$name") ;; esac
 done
 
+# Stable Rust prints a test's time only to a program that has RUSTC_BOOTSTRAP. Cargo would rebuild if it had that variable itself.
+if [ -n "${TEST_TIMES:-}" ]; then
+    test+=(--config 'target."cfg(all())".runner="env RUSTC_BOOTSTRAP=1"')
+    tier+=(-Zunstable-options --report-time)
+fi
+
 "${test[@]}" --tests --no-run </dev/null
 # The command-line tests mostly wait for music to play, so six run at once. They need the CPU on time, so nothing runs beside them.
 RUST_TEST_THREADS=${RUST_TEST_THREADS:-6} step "${test[@]}" --test cli "${tier[@]}"
