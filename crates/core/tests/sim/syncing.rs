@@ -76,6 +76,9 @@ fn a_frame_is_played_at_the_same_instant_everywhere() {
 #[test]
 #[ignore = "slow"]
 fn ten_takeovers_in_a_row_cause_no_clock_step_and_no_bias() {
+    // A successor keeps its own estimate of the clock's rate, so the rate takes a random walk, and the offset is the integral of that
+    // walk. With steps of 1.25 ppm, 10 s apart, it has this standard deviation. That is also what 150 seeds show, but for one outlier.
+    let sigma_us = 1.25 * 10.0 * f64::from((1..=10).map(|n| n * n).sum::<u32>()).sqrt();
     let mut all_off_us = Vec::new();
     for seed in 0..size(4, 12) {
         let mut world = station(seed, 12_000);
@@ -115,12 +118,12 @@ fn ten_takeovers_in_a_row_cause_no_clock_step_and_no_bias() {
         let now_us = shown(&world, leader).expect("it leads");
         let off_us = now_us - began_us - founder.local(world.now_us).as_micros() as f64;
         assert!(
-            off_us.abs() <= 500.0,
+            off_us.abs() <= 4.0 * sigma_us,
             "seed {seed}: {off_us} us off the founder's clock"
         );
         all_off_us.push(off_us);
     }
-    // Each leader is off by about 80 us in either direction. Only a bias that all of them share accumulates.
+    // The walk goes in either direction, so only a bias shows in the mean.
     let mean =
         |values: &mut dyn Iterator<Item = f64>| values.sum::<f64>() / all_off_us.len() as f64;
     let bias_us = mean(&mut all_off_us.iter().copied());
