@@ -4,6 +4,9 @@ use super::*;
 use lanradio_wire::site::time::Source;
 
 const HOUR_S: f64 = 3_600.0;
+/// A partition that outlasts the timers of an hour, the 4,095 s in which a delay doubles from a second to an hour, and the 4,295 s that
+/// fit into 32 bits of microseconds. The next longer timers take six hours. Like the soak's two hours, it is a whole number of laps.
+const LONG_APART_S: f64 = 1.2 * HOUR_S;
 /// The time within which the two sides of a healed partition merge into one station.
 const UNITES_WITHIN_S: f64 = 15.0;
 
@@ -131,12 +134,13 @@ impl Building {
 #[test]
 #[ignore = "slow"]
 fn building_keeps_its_song_however_long_a_room_was_away_and_whoever_has_rebooted() {
+    let longest_s = std::env::var_os("LANRADIO_SOAK").map_or(LONG_APART_S, |_| 2.0 * HOUR_S);
     for (building_boots, stray_boots, apart_s) in [
         (0, 0, 400.0),
         (0, 1, 400.0),
         (1, 0, 400.0),
         (1, 3, 10.0),
-        (1, 2, 2.0 * HOUR_S),
+        (1, 2, longest_s),
     ] {
         println!("{building_boots} and {stray_boots} reboots, {apart_s} s");
         let mut building = Building::new();
