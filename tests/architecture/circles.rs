@@ -46,16 +46,21 @@ fn circle_is_found_through_a_part_and_a_reexport() {
 /// The imports that are part of a circle.
 fn circles(files: &[Source]) -> Vec<String> {
     let imports = imports(files);
-    let reaches = |from: &Module, to: &Module| {
-        let mut seen = BTreeSet::new();
-        let mut next = vec![from];
-        while let Some(unit) = next.pop() {
-            if seen.insert(unit) {
-                next.extend(imports.get(unit).into_iter().flatten());
+    let reachable: BTreeMap<&Module, BTreeSet<&Module>> = imports
+        .keys()
+        .map(|start| {
+            let mut seen = BTreeSet::new();
+            let mut next = vec![start];
+            while let Some(unit) = next.pop() {
+                if seen.insert(unit) {
+                    next.extend(imports.get(unit).into_iter().flatten());
+                }
             }
-        }
-        seen.contains(to)
-    };
+            (start, seen)
+        })
+        .collect();
+    let reaches =
+        |from: &Module, to: &Module| reachable.get(from).is_some_and(|seen| seen.contains(to));
     let all = imports
         .iter()
         .flat_map(|(from, used)| used.iter().map(move |to| (from, to)));
@@ -68,9 +73,13 @@ fn circles(files: &[Source]) -> Vec<String> {
 fn imports(files: &[Source]) -> BTreeMap<Module, BTreeSet<Module>> {
     let modules: BTreeMap<Module, &Source> =
         files.iter().map(|file| (module_of(file), file)).collect();
+    let named: BTreeMap<&Module, Vec<Module>> = modules
+        .iter()
+        .map(|(own, file)| (own, named_in(file)))
+        .collect();
     let mut reexports = BTreeMap::new();
-    for (own, file) in &modules {
-        for name in named_in(file) {
+    for (&own, names) in &named {
+        for name in names {
             if let Some([_, item]) = name.strip_prefix(&own[..])
                 && item != "*"
             {
@@ -96,12 +105,13 @@ fn imports(files: &[Source]) -> BTreeMap<Module, BTreeSet<Module>> {
         outermost.or(ancestors.last()).cloned()
     };
     let mut imports: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
-    for (own, file) in &modules {
-        for name in named_in(file) {
-            let name = if modules.contains_key(&name) {
-                &name
+    for (&own, names) in &named {
+        let distinct: BTreeSet<&Module> = names.iter().collect();
+        for name in distinct {
+            let name = if modules.contains_key(name) {
+                name
             } else {
-                reexports.get(&name).unwrap_or(&name)
+                reexports.get(name).unwrap_or(name)
             };
             let shared = own.iter().zip(name).take_while(|(a, b)| a == b).count();
             if let (Some(from), Some(to)) = (unit(own, shared), unit(name, shared)) {
