@@ -227,6 +227,10 @@ fn open_state_directory(building: &Building, fixture: &str) -> Process {
     expect(building, &[("queue", "second"), ("search first", "first")]);
     // The bell comes first, because the song's right channel has the same pitch.
     ring_last_orders(building);
+    let rooms = building.output_of(binary(), 0, "rooms --json");
+    if rooms.contains(r#""asleep":true"#) {
+        building.run(0, "sleep off --room Terrace");
+    }
     building.run(0, "play");
     wait_until("the stored song", || has_played(building, SONG_HZ));
     assert!(!room.stderr().contains("damaged"), "{}", room.stderr());
