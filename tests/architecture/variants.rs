@@ -73,7 +73,7 @@ const EXTENSIBLE: &[&str] = &[
 ];
 
 #[test]
-fn variants_change_only_with_the_protocols_number() {
+fn variants_change_only_with_the_protocol_number() {
     let mut declared = BTreeMap::new();
     for file in sources().iter().filter(|file| file.text.contains("Decode")) {
         let path = file.path.with_extension("");
