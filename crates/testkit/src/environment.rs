@@ -59,18 +59,12 @@ fn profile_folder() -> PathBuf {
     executable.ancestors().nth(5).unwrap().into()
 }
 
-/// The path of `program`, if it is on the `PATH`.
-pub fn find_program(program: &str) -> Option<PathBuf> {
-    let folders = std::env::var_os("PATH")?;
-    let mut paths = std::env::split_paths(&folders).map(|folder| folder.join(program));
-    paths.find(|path| path.is_file())
-}
-
 /// Panics unless `program` is on the `PATH`, naming the Debian package that provides it.
 #[track_caller]
 pub fn require(program: &str) {
+    let path = std::env::var_os("PATH").unwrap_or_default();
     assert!(
-        find_program(program).is_some(),
+        std::env::split_paths(&path).any(|folder| folder.join(program).is_file()),
         "this test needs `{program}`, which is not on the PATH: install it (on Debian: apt install {})",
         debian_package(program)
     );

@@ -56,7 +56,7 @@ mod process;
 mod studio;
 mod wait;
 
-pub use environment::{binary, cache_folder, find_program, isolate, require, require_root, run};
+pub use environment::{binary, cache_folder, isolate, require, require_root, run};
 pub use fake_clock::FakeClock;
 #[cfg(target_os = "linux")]
 pub use host_process::{SUSPENDED_S, on};

@@ -13,10 +13,12 @@ use std::time::{Duration, Instant};
 use nix::unistd::Uid;
 use serde_json::{Value, json};
 use socket2::{Domain, Socket, Type};
-use testkit::{Studio, TIMEOUT, find_program, require};
+use testkit::{Studio, TIMEOUT, require};
 
 /// Chromium's engine without the browser around it, which takes most of the CPU time of a short test. Not every system has it.
-const HEADLESS_SHELL: &str = "chromium-headless-shell";
+///
+/// Debian's command of that name is a script. The driver would kill only the script, and leave the browser running.
+const HEADLESS_SHELL: &str = "/usr/lib/chromium/chromium-headless-shell";
 /// Chromium's flags. The browser must make no requests to the internet.
 const CHROMIUM_FLAGS: [&str; 9] = [
     "--headless",
@@ -50,7 +52,8 @@ impl Browser {
 
     /// Like `open`, but starts `driver`, so that the caller can set its environment.
     pub(crate) fn open_with(driver: Command, dir: &Path, url: &str) -> Browser {
-        Browser::start(driver, find_program(HEADLESS_SHELL), dir, url)
+        let shell = Some(Path::new(HEADLESS_SHELL)).filter(|path| path.exists());
+        Browser::start(driver, shell, dir, url)
     }
 
     /// Like `open_with`, but always in the whole Chromium, which has real tabs and plays on a sound server.
@@ -59,7 +62,7 @@ impl Browser {
     }
 
     /// Starts `program`, or else the driver's default, which is the whole Chromium.
-    fn start(mut driver: Command, program: Option<PathBuf>, dir: &Path, url: &str) -> Browser {
+    fn start(mut driver: Command, program: Option<&Path>, dir: &Path, url: &str) -> Browser {
         require("chromium");
         // The driver makes the browser's profile there, so it is removed with the test's folder.
         driver.env("TMPDIR", dir);
