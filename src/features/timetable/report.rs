@@ -26,6 +26,8 @@ const LOOK_AHEAD: SignedDuration = SignedDuration::from_hours(366 * 24);
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Schedule"))]
 #[serde(default)]
 pub(crate) struct Report {
+    /// The site's `revision` at which this was read. Send it with an edit of what you have shown.
+    pub(crate) revision: u64,
     /// The site's IANA time zone; null until the first rule is added.
     pub(crate) zone: Option<String>,
     /// The site's clock.
@@ -234,6 +236,7 @@ impl Report {
             r#type: one.choice.to_string(),
         });
         Report {
+            revision: situation.revision,
             zone: table.zone_name.clone(),
             clock: Clock {
                 trust: Trust::of(situation.source),

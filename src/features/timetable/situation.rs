@@ -17,6 +17,8 @@ use lanradio_wire::site::time::Source;
 pub struct Situation {
     /// The rules, days and sounds.
     pub table: Arc<Timetable>,
+    /// The site's revision at which they were read.
+    pub revision: u64,
     /// The site's time, trusted or not.
     pub now: Timestamp,
     /// The source of that time.

@@ -10,7 +10,7 @@ import { confirmChange, press, sendEdit, submit } from '../edits.js';
 import { download, upload } from '../files.js';
 import { call, fetchOnce, Refusal } from '../node.js';
 import { get, post, postFile, withId } from '../requests.js';
-import { notify, state } from '../store.js';
+import { notify } from '../store.js';
 import { warningsOf } from '../text.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
@@ -30,10 +30,9 @@ const shownWarnings = new Set();
  * @returns {Promise<Schedule>}
  */
 export async function readSchedule(range = {}) {
-  const { revision } = state.site;
   const json = await call(get('schedule', range));
   const byId = new Map(json.rules.map(rule => [rule.id, rule]));
-  return { ...json, revision, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
+  return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
 }
 
 /** @param {Schedule} schedule */

@@ -11,8 +11,8 @@
  * @typedef {Api.SpecialDay} SpecialDay
  * @typedef {Api.Sound} Sound
  * @typedef {Api.Schedule} ScheduleJson
- * @typedef {ScheduleJson & { aheadMs: number, revision: number, byId: Map<string, Rule>, words: Words }} Schedule
- *   `aheadMs` is the site's time minus this device's. The timetable is at least as new as the site's `revision`.
+ * @typedef {ScheduleJson & { aheadMs: number, byId: Map<string, Rule>, words: Words }} Schedule
+ *   `aheadMs` is the site's time minus this device's.
  *
  * @typedef {Api.SheetImport} SheetImport
  * @typedef {Api.CalendarImport} CalendarImport

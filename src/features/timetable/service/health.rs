@@ -9,7 +9,7 @@ use super::{Context, TimetableService};
 use crate::features::timetable::problems;
 use crate::features::timetable::situation::Situation;
 use crate::reporting::monitor::problem::Condition;
-use lanradio_core::site::Symptom;
+use lanradio_core::site::{Change, Symptom};
 use lanradio_timetable::bells::RungEarly;
 use lanradio_wire::site::Cause;
 
@@ -69,6 +69,7 @@ impl TimetableService {
         let own = Timestamp::from_microsecond(wall_us as i64).unwrap_or_default();
         Situation {
             table: Arc::clone(&self.table),
+            revision: Change::revision(cx.site.document()),
             now: self.clock.time().map_or(own, |time| time.at(now)),
             source: self.clock.source(),
             view: cx.site.view(),

@@ -8,8 +8,8 @@ mod rooms;
 use jiff::tz::TimeZone;
 
 use super::{Id, World, flags, looped};
-use crate::features::site::request::UndoChange;
-use crate::features::timetable::request::{EditTimetable, GetTimetable};
+use crate::features::site::request::{GetSite, UndoChange};
+use crate::features::timetable::request::{EditTimetable, GetSituation, GetTimetable};
 use lanradio_timetable::{Action, Edit, Rule, SpecialDay};
 use lanradio_wire::command::Change;
 
@@ -132,4 +132,21 @@ fn removal_and_undo_that_are_repeated_through_another_node_succeed_and_act_once(
     assert_eq!(first, again);
     let (table, _) = world.ask(nodes[1], GetTimetable).unwrap();
     assert_eq!((table.rules.len(), table.assignments.len()), (1, 0));
+}
+
+#[test]
+fn timetable_is_read_together_with_the_revision_of_its_latest_edit() {
+    let mut world = World::new();
+    let hall = world.listen("hall", &flags());
+    world.run(3.0);
+    let before = world.ask(hall, GetSite).unwrap().revision;
+    let rule = Rule::new("09:00-10:00".parse().unwrap(), Action::Volume(30));
+    add_rules(&mut world, hall, vec![rule]);
+    let situation = world.ask(hall, GetSituation).unwrap();
+    assert_eq!(situation.table.rules.len(), 1);
+    assert_ne!(situation.revision, before);
+    assert_eq!(
+        situation.revision,
+        world.ask(hall, GetSite).unwrap().revision
+    );
 }
