@@ -49,7 +49,9 @@ pub(crate) mod warnings {
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
-        Ok(Warnings::deserialize(from)?.warnings)
+        // A response that can have no warnings lacks the field.
+        let warnings = Option::<Warnings>::deserialize(from)?;
+        Ok(warnings.map(|read| read.warnings).unwrap_or_default())
     }
 }
 
