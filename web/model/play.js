@@ -12,7 +12,7 @@ import { hoursFor } from './hours.js';
 import { call } from './node.js';
 import { undo } from './queue.js';
 import { get, post, withRange } from './requests.js';
-import { areStillOn, lastingNote, sendBack, tune } from './rooms.js';
+import { areStillOn, lastingNote, sendBack, tune, wake } from './rooms.js';
 import { readCurrent, reportStart } from './starting.js';
 import { findStation, isOn, roomsLabel, roomsOn, shownStation, toStation } from './stations.js';
 import { notify } from './store.js';
@@ -61,7 +61,10 @@ export async function play(choice, name, { shuffle = false, startAt, startCopy, 
   const added = await command(toStation(enqueue, station), { lane: 'play' });
   if (!added) return;
 
-  const hasMoved = (await Promise.all(moved.map(room => tune(room, target ?? '', isLasting, isNew)))).every(Boolean);
+  // A move wakes a room too.
+  const wakes = rooms?.filter(room => room.asleep && !moved.includes(room)).map(wake) ?? [];
+  const moves = moved.map(room => tune(room, target ?? '', isLasting, isNew));
+  const hasMoved = (await Promise.all([...wakes, ...moves])).every(Boolean);
   if (rooms) chooseStation(target, rooms[0]);
   // The node's reason is on the screen.
   if (!hasMoved) return;

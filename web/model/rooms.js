@@ -49,6 +49,12 @@ export async function tune(room, station, isLasting, isNew = false) {
   return Boolean(await command(post('site/tune', body), { lane: room.id, apply }));
 }
 
+/**
+ * Wakes a room, and leaves a running timer alone.
+ * @param {Room} room
+ */
+export const wake = room => command(post('site/tune', { room: room.id, off: false }), { lane: room.id });
+
 /** @param {Room} room As it was before a move. */
 export const sendBack = room => tune(room, room.off ? null : (room.station ?? ''), !room.temporary);
 

@@ -63,7 +63,7 @@ export function reportStart(station, what) {
       if (latest.get(name) !== request) return;
       const isCurrent = queue?.songs.some(song => song.state === 'playing' && isAwaited(song));
       if (queue && isCurrent && (queue.paused ? now() > began + WAKE_MS : !queue.starting)) {
-        const message = queue.paused ? `${what} is paused` : outcome(name, what);
+        const message = queue.paused ? `${what} is paused` : await outcome(name, what);
         // The user may have done something else meanwhile, and have a message about that.
         if (request === requests && (!state.toast || state.toast === toast)) notify(withNote(message, note), undo);
         return;
@@ -89,8 +89,10 @@ const identify = ({ code, since, text }) => `${code} ${since} ${text}`;
  * @param {string | null} station
  * @param {string} what
  */
-function outcome(station, what) {
-  const site = expected('site');
+async function outcome(station, what) {
+  const known = expected('site');
+  // The music may have woken rooms before the page has heard of it.
+  const site = roomsOn(station, known).some(room => room.asleep) ? await call(get('site')).catch(() => known) : known;
   const rooms = roomsOn(station, site);
   const sounding = rooms.filter(room => !silenceOf(room));
   const reason = rooms.map(silenceOf).find(Boolean);
@@ -104,7 +106,8 @@ function outcome(station, what) {
  */
 function silenceOf(room) {
   const problem = problemsOfRoom(room).find(({ code }) => SILENCING.includes(code));
-  return (
-    problem?.text ?? (!room.online ? `${room.name} is offline.` : room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '')
-  );
+  if (problem) return problem.text;
+  if (!room.online) return `${room.name} is offline.`;
+  if (room.asleep) return `${room.name} is asleep.`;
+  return room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '';
 }

@@ -54,7 +54,7 @@ function roomRow(room) {
     <div class="line">
       <b>${room.name}</b>
       <small class="state">${dotted(!room.online && 'offline', room.temporary && goesBack, level)}</small>
-      ${isStaff() && !room.off && html`<${Moon} room=${room} />`}
+      ${isStaff() && html`<${Moon} room=${room} />`}
       ${
         isStaff() &&
         (room.movable

@@ -14,13 +14,15 @@ function openTimer(room) {
   const set = (/** @type {string} */ after) => command(post('site/sleep', { room: room.id, after }), { lane: room.id });
   openSheet(`Sleep timer for ${room.name}`, 'The music fades out in this room only.', () => [
     (room.asleep || room.sleep_minutes !== null) && item('close', room.asleep ? 'Wake up' : 'Cancel the timer', () => set('off')),
-    MINUTES.map(minutes => item('clock', `Sleep in ${minutes} minutes`, () => set(`${minutes}m`))),
+    room.online && MINUTES.map(minutes => item('clock', `Sleep in ${minutes} minutes`, () => set(`${minutes}m`))),
   ]);
 }
 
 /** @param {{ room: Room }} props */
 export function Moon({ room }) {
   const state = room.asleep ? 'asleep' : room.sleep_minutes ? `${room.sleep_minutes} min` : '';
+  // Only a running room can count a timer down.
+  if (!state && (room.off || !room.online)) return null;
   return button('moon', state, () => openTimer(room), {
     class: 'plain',
     'aria-label': `Sleep timer for ${room.name}${state && `: ${state}`}`,

@@ -27,8 +27,10 @@ export const lastingField = (isLasting, set) =>
 
 /** @param {Room} room */
 function nowIn(room) {
-  const station = room.off ? undefined : findStation(room.station);
-  return room.off ? 'Off' : station?.on_air ? dotted(station.paused && 'Paused', station.title) : 'Nothing is playing';
+  if (room.off) return 'Off';
+  if (room.asleep) return 'Asleep';
+  const station = findStation(room.station);
+  return station?.on_air ? dotted(station.paused && 'Paused', station.title) : 'Nothing is playing';
 }
 
 /** @param {{ choice: Choice, name: string }} props */
