@@ -61,9 +61,6 @@ pub(super) fn of(
     let Err(error) = commands::run(command, source, &target, verbose, console) else {
         if is_room_asleep.get() {
             wake_room(command, &target()?)?;
-        } else if matches!(command, Command::Add(args) if args.now) {
-            // The music plays all the same if no site answers.
-            let _ = wake_station(command, &target()?);
         }
         return Ok(());
     };
@@ -118,18 +115,6 @@ fn wake_room(command: &Command, target: &Target) -> Result<(), AppError> {
         Some(room) => wake(room, command, target),
         None => Ok(()),
     }
-}
-
-/// Wakes the rooms of the command's station if all of them are asleep. Otherwise the music is meant for the others.
-fn wake_station(command: &Command, target: &Target) -> Result<(), AppError> {
-    let mut rooms = fetch_site(command, target)?.rooms;
-    rooms.retain(|room| room.online && room.is_on(target.station.name()));
-    if rooms.iter().all(|room| room.asleep) {
-        for room in rooms {
-            wake(room.name, command, target)?;
-        }
-    }
-    Ok(())
 }
 
 fn wake(room: String, command: &Command, target: &Target) -> Result<(), AppError> {

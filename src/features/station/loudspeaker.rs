@@ -10,7 +10,7 @@ use crate::api::error::RequestError;
 use crate::api::request::Reply;
 use crate::base::error::AppError;
 use crate::features::site::request::Devices;
-use crate::features::site::sleep::{Music, SleepTimer};
+use crate::features::site::sleep::SleepTimer;
 use crate::output::amplifier::Amplifier;
 use crate::output::fades::Fades;
 use crate::output::speaker::{ClipPlayer, Speaker, SpeakerState};
@@ -132,16 +132,10 @@ impl Loudspeaker {
         self.fades.fade_in(ramp, self.is_audible(site, now), now);
     }
 
-    /// Runs the sleep timer, and gives the speaker its levels. `music` finds out what the room's station is doing.
-    pub(crate) fn run_fades(
-        &mut self,
-        music: impl FnOnce(&Site) -> Music,
-        site: &mut Site,
-        now: Instant,
-    ) {
+    /// Runs the sleep timer, and gives the speaker its levels.
+    pub(crate) fn run_fades(&mut self, site: &mut Site, now: Instant) {
         if self.speaker.is_some() {
-            let music = music(site);
-            let fade = self.sleep_timer.advance(site, music, now);
+            let fade = self.sleep_timer.advance(site, now);
             self.fades.set_asleep(fade, now);
             self.apply_levels(now);
         }

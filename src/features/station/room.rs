@@ -164,15 +164,3 @@ pub(crate) fn is_station_playing(site: &Site) -> bool {
     // Not every node knows of a pause, so one that does prevails.
     nodes.filter(is_here).map(|node| node.playback).max() == Some(Playback::Playing)
 }
-
-/// Whether a running speaker is tuned to this node's station.
-pub(crate) fn has_tuned_room(site: &Site) -> bool {
-    let own = site.presence();
-    let is_here = |station: &str| {
-        own.station
-            .as_deref()
-            .is_some_and(|own| is_same_name(own, station))
-    };
-    let mut nodes = site.neighbours().map(|node| &node.presence).chain([own]);
-    nodes.any(|node| node.speaker.is_some() && node.station.as_deref().is_some_and(is_here))
-}

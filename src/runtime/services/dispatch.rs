@@ -6,15 +6,13 @@ use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::features::announce::request::ClipCall;
-use crate::features::library::request::{PickCall, When, WithdrawalCall};
+use crate::features::library::request::{PickCall, WithdrawalCall};
 use crate::features::site::request::{ForwardCall, SiteCall};
-use crate::features::site::sleep;
 use crate::features::station::music_source::wishes;
 use crate::features::station::request::StationCall;
 use crate::features::station::rights::Rights;
 use crate::features::timetable::request::TimetableCall;
 use crate::network::transport::Platform;
-use lanradio_wire::command::Change;
 
 impl<P: Platform> Services<P> {
     /// Handles a client's request.
@@ -49,11 +47,6 @@ impl<P: Platform> Services<P> {
         }
         let now = self.now();
         self.temporary_stations.handle_use(&self.site, now);
-        if let PickCall::Enqueue(call) = &call
-            && matches!(call.request.when, When::Now | When::Replace)
-        {
-            sleep::wake_for_new_music(&mut self.site, now);
-        }
         self.picks
             .handle_call(call, &mut self.participant, &self.site, now);
     }
@@ -109,11 +102,6 @@ impl<P: Platform> Services<P> {
                 return self.handle_upload_call(call, caller);
             }
             StationCall::GetOnAir(_) => self.participant.handle_streaming(now),
-            StationCall::ChangeQueue(ref call)
-                if matches!(call.request.change, Change::Resume | Change::Play(_)) =>
-            {
-                sleep::wake_for_new_music(&mut self.site, now)
-            }
             _ => {}
         }
         self.participant.member.handle_request(call, now);

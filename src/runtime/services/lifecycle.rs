@@ -95,6 +95,7 @@ impl<P: Platform> Services<P> {
             site,
             site_service,
             forwarder: Forwarder::new(transport.system.random()?),
+            waker: Default::default(),
             temporary_stations: TemporaryStations::default(),
             timetable: TimetableService::new(
                 timetable,

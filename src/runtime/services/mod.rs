@@ -31,6 +31,7 @@ use crate::features::resident::service::ResidentService;
 use crate::features::site::forwarder::Forwarder;
 use crate::features::site::report::Report;
 use crate::features::site::service::SiteService;
+use crate::features::site::sleep::Waker;
 use crate::features::site::temporary_stations::TemporaryStations;
 use crate::features::station::loudspeaker::Loudspeaker;
 use crate::features::station::member::Network;
@@ -63,6 +64,7 @@ pub(crate) struct Services<P> {
     site_service: SiteService,
     forwarder: Forwarder,
     temporary_stations: TemporaryStations,
+    waker: Waker,
     timetable: TimetableService,
     announce: AnnounceService,
     resident: ResidentService,
@@ -164,14 +166,16 @@ impl<P: Platform> Services<P> {
         let engine = &mut self.participant.member.engine;
         engine.set_unicast_default(self.site.is_unicast());
         engine.set_crossfade(self.site.crossfade());
-        self.participant
-            .watch_listeners(|| room::has_tuned_room(&self.site), now);
+        self.flush_participant();
+        self.follow_start();
+        self.participant.watch_listeners(&self.site, now);
         if self.transport.system.is_behind() {
             self.needs_turn = true;
         } else {
             self.participant.handle_timeout(now);
         }
         self.flush_station();
+        self.follow_start();
 
         // The clock's messages carry timestamps, so they cannot wait for the rest of the timetable.
         self.with_timetable(TimetableService::handle_clock_timeout);
@@ -326,6 +330,7 @@ impl<P: Platform> Services<P> {
             sounds: self.timetable.sounds_digest(),
             faults: self.problems.own_faults(&self.site),
             has_announcement: self.announce.has_incoming_clip(),
+            is_streaming: self.participant.is_streaming(self.now()),
             expects_leader: node.is_founding() || self.transport.strangers.on_air.is_some(),
         });
     }

@@ -37,7 +37,7 @@ impl<P: Platform> Services<P> {
     /// Removes unused temporary stations, and returns the rooms of those that have ended. Call it once a second.
     pub(super) fn watch_temporary_stations(&mut self) {
         let now = self.now();
-        if self.config.site.is_host && self.participant.hears_listeners(now) {
+        if self.config.site.is_host && self.participant.hears_listeners(&[], now) {
             self.temporary_stations.handle_use(&self.site, now);
         }
         self.temporary_stations.handle_tick(

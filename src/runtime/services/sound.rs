@@ -1,24 +1,31 @@
 //! The wiring of the loudspeaker: what the other services know about the room's sound.
 
 use super::Services;
-use crate::features::site::sleep::Music;
 use crate::features::station::loudspeaker::Expected;
 use crate::network::transport::Platform;
 use crate::output::amplifier::LOOK_AHEAD;
-use lanradio_core::site::Site;
 
 impl<P: Platform> Services<P> {
+    /// Passes a start of the music to those that it concerns: the sleeping rooms, and a rule's end that is still due.
+    pub(super) fn follow_start(&mut self) {
+        let now = self.now();
+        let start = self
+            .participant
+            .take_start(self.site.presence().is_resident);
+        // A room that is moving would take the start for one on its new station.
+        let start = start.filter(|_| !self.tuner.is_moving());
+        if start.is_some() {
+            self.timetable.handle_started(now);
+        }
+        let queue = self.participant.member.engine.node().plan().queue();
+        self.waker
+            .advance(start, queue.is_paused_by_user(), &mut self.site, now);
+    }
+
     /// Runs the sleep timer and the fades.
     pub(super) fn run_fades(&mut self) {
         let now = self.now();
-        let music = |site: &Site| {
-            if self.tuner.is_moving() {
-                Music::Changing
-            } else {
-                self.participant.music(&self.transport.directory, site)
-            }
-        };
-        self.loudspeaker.run_fades(music, &mut self.site, now);
+        self.loudspeaker.run_fades(&mut self.site, now);
     }
 
     /// Tells the amplifier of the timetable's next sound. Call it once a second.

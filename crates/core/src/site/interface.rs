@@ -65,6 +65,8 @@ pub struct Activity {
     pub has_announcement: bool,
     /// See `Presence::expects_leader`.
     pub expects_leader: bool,
+    /// See `Presence::is_streaming`.
+    pub is_streaming: bool,
 }
 
 /// Where a datagram goes.

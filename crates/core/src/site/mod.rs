@@ -40,6 +40,7 @@ mod merges;
 mod neighbours;
 mod networks;
 mod origins;
+mod overrides;
 mod pending;
 mod persistence;
 
@@ -86,6 +87,7 @@ pub use neighbours::Neighbour;
 use neighbours::Neighbours;
 pub use networks::{MAX_GUEST_NETWORKS, Network};
 pub use origins::{ADDRESSES, Origin};
+pub use overrides::{Hearers, Occasion, Overrides, Playing, TemporaryMove};
 pub use pending::Confirmation;
 use pending::Pending;
 pub use refusal::Refusal;
@@ -95,7 +97,7 @@ pub(crate) use schema::QUEUES;
 pub use schema::{
     Flags, Loan, MAX_CROSSFADE_MS, MAX_SLEEP_TIMER, MAX_WISH_LIMIT, OFF, Settings, Sleep, Tuning,
 };
-pub use schema::{TemporaryMove, WayBack, moves_to, temporary_moves, temporary_stations};
+pub use schema::{WayBack, temporary_moves, temporary_stations};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Room, Running, SpeakerView, Station, View, has_id};
@@ -194,6 +196,7 @@ impl Site {
                 rooms_digest: None,
                 left: None,
                 has_announcement: None,
+                is_streaming: None,
                 expects_leader: None,
                 active_stations: None,
             },
@@ -454,6 +457,7 @@ impl Site {
             sounds: self.activity.sounds,
             faults: self.activity.faults.clone(),
             has_announcement: self.activity.has_announcement.then_some(true),
+            is_streaming: self.activity.is_streaming.then_some(true),
             expects_leader: self.activity.expects_leader.then_some(true),
             station: Some(station.clone()),
             has_saved: membership::has_saved(&self.document),

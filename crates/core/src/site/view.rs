@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use super::document::Document;
 use super::refusal::Refusal;
 use super::room_settings::{InBeacon, RoomSetting, RoomValues};
-use super::schema::{self, RoomTunings, Row, Sleep, Tuning, WayBack};
+use super::schema::{self, RoomTunings, Row, Sleep, Tuning};
 use lanradio_wire::NodeId;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::Volume;
@@ -261,11 +261,7 @@ impl SpeakerView {
         tunings: &RoomTunings,
     ) -> Option<SpeakerView> {
         let speaker = presence.speaker?;
-        let row = if presence.is_resident {
-            Row::of_resident(document, speaker.id)
-        } else {
-            Row::of_visitor(document, speaker.id, node.process)
-        };
+        let row = Row::of_running(document, node.process, presence)?;
         let (values, fixed) = room_values(|setting| match setting.in_beacon {
             InBeacon::Numbered(_) | InBeacon::Speaker(_) => setting.read(&speaker, presence),
             InBeacon::No => {
@@ -282,7 +278,7 @@ impl SpeakerView {
             home: presence.station.clone(),
             is_away: false,
             is_lent: false,
-            sleep: row.sleep(Some(node.process)),
+            sleep: Sleep::Awake,
             kind: if presence.is_resident {
                 Kind::Resident
             } else {
@@ -297,17 +293,13 @@ impl SpeakerView {
                 .any(|fault| matches!(fault.cause, Cause::NoDevice | Cause::DeviceRecorded)),
             replaces: row.replaces(),
         };
-        Some(view.with_home(&row, tunings))
+        Some(view.with_overrides(&row, tunings))
     }
 
     fn offline(row: &Row<'_>, tunings: &RoomTunings) -> SpeakerView {
         let flags = row.flags();
         let settings = row.settings(&flags, row.volume(FULL_VOLUME), None, tunings);
-        let station = match settings.tuning {
-            Tuning::Automatic => Some(String::new()),
-            Tuning::Station(name) => Some(name),
-            Tuning::Off => None,
-        };
+        let station = settings.tuning.station().map(String::from);
         let view = SpeakerView {
             name: settings.name,
             info: settings.speaker,
@@ -317,7 +309,7 @@ impl SpeakerView {
             station,
             is_away: false,
             is_lent: false,
-            sleep: row.sleep(None),
+            sleep: Sleep::Awake,
             kind: Kind::Resident,
             node: None,
             version: None,
@@ -325,24 +317,24 @@ impl SpeakerView {
             has_announcement: false,
             replaces: row.replaces(),
         };
-        view.with_home(row, tunings)
+        view.with_overrides(row, tunings)
     }
 
-    /// Takes the home from the document, unless the speaker picks its station itself. Its beacon may be behind the latest move.
-    fn with_home(mut self, row: &Row<'_>, tunings: &RoomTunings) -> SpeakerView {
+    /// Takes the overrides from the document, because the speaker's beacon may be behind the latest move.
+    fn with_overrides(mut self, row: &Row<'_>, tunings: &RoomTunings) -> SpeakerView {
+        let process = self.node.map(|node| node.process);
+        let playing = row
+            .overrides(self.chosen_name(), tunings, process)
+            .playing();
+        self.sleep = playing.sleep;
         if self.info.fixed.station {
             return self;
         }
-        let way_back = row.way_back(self.chosen_name(), tunings);
-        self.is_away = way_back.is_some();
-        self.is_lent = row.loan(self.chosen_name(), tunings).is_some();
-        match (way_back, row.tuning(self.chosen_name(), tunings)) {
-            (Some(WayBack { home, .. }), _) | (None, Some(Tuning::Station(home))) => {
-                self.home = Some(home)
-            }
-            (None, Some(Tuning::Off)) => self.home = None,
-            (None, _) if self.is_lent => self.home = Some(String::new()),
-            (None, Some(Tuning::Automatic) | None) => {}
+        self.is_away = playing.is_away;
+        self.is_lent = playing.loan.is_some();
+        // A speaker that picks its station itself is at home wherever it is.
+        if self.is_lent || playing.usual != Tuning::Automatic {
+            self.home = playing.usual.station().map(Into::into);
         }
         self
     }

@@ -42,14 +42,19 @@ pub(super) struct State {
 impl State {
     /// The state that ends this span early, at `at`.
     pub(super) fn cut_short(&self, at: Timestamp) -> State {
+        State::end_of(self.rule, self.id, self.at, at)
+    }
+
+    /// The state that ends a span early, at `at`. The span's state has the id `span`, and the time `since`.
+    pub(super) fn end_of(rule: RuleId, span: u64, since: Timestamp, at: Timestamp) -> State {
         State {
-            rule: self.rule,
+            rule,
             action: None,
             music_kind: None,
             is_span: false,
             boundary: at,
             at,
-            id: hash(&(self.id, self.at.as_microsecond())),
+            id: hash(&(span, since.as_microsecond())),
         }
     }
 

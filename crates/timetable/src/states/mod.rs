@@ -4,6 +4,7 @@
 //! until the next boundary. `docs/spec/timetable-protocol.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`, `source`: what the document remembers
+//! * `room_rules`: which rule holds a room
 //! * `volume`, `room_music`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
 
 mod holding;
@@ -12,6 +13,7 @@ mod music;
 mod records;
 mod returns;
 mod room_music;
+mod room_rules;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -32,10 +34,12 @@ use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;
 use music::Station;
+use records::Mark;
 pub use records::{Fate, ShuffledLoop};
 use returns::Returns;
 pub use returns::{has_opening_hours, way_back};
 use room_music::RoomMusic;
+pub use room_rules::RoomRules;
 pub use source::Source;
 use tracker::Snapshot;
 use volume::RoomVolume;
@@ -58,6 +62,8 @@ pub struct States {
     has_new_input: bool,
     /// This node has resumed its station, and the station's state is not known yet.
     has_resumed: bool,
+    /// When somebody last started music on this node's station, until the station's state has been told.
+    started_at: Option<Instant>,
     /// The last fate of the music that this node saw as a leader.
     fate: Option<Fate>,
     outputs: VecDeque<Output>,
@@ -98,6 +104,7 @@ impl States {
         time: &SiteTime,
         now: Instant,
     ) {
+        let started_at = self.started_at.take().map(|at| time.at(at));
         let time = time.at(now);
         let is_edited = !Arc::ptr_eq(table, &self.table);
         let mut has_rules = self.idle.is_some();
@@ -108,6 +115,7 @@ impl States {
             has_rules = !self.stations.is_empty()
                 || actions.any(|action| matches!(action, Action::Volume(_)));
         }
+        has_rules |= self.list_own_station(surroundings);
         let rules = Snapshot {
             table,
             is_edited,
@@ -119,6 +127,7 @@ impl States {
         for station in &mut self.stations {
             let is_own = station.is(surroundings.own.1.station.as_deref());
             station.has_resumed = is_own && (station.has_resumed || self.has_resumed);
+            station.started_at = started_at.or(station.started_at).filter(|_| is_own);
             station.advance(rules, surroundings, now, &mut of_music);
             if is_own && station.open_state().is_none() {
                 closed_at = station.last_boundary();
@@ -211,6 +220,12 @@ impl States {
         self.has_resumed = true;
     }
 
+    /// Records that somebody has started music on this node's station. No end from before `now` applies to it. This needs no time.
+    pub fn handle_started(&mut self, now: Instant) {
+        self.has_new_input = true;
+        self.started_at = Some(now);
+    }
+
     /// Records the fate of the music on the station that this node leads, or `None` if it leads none. Returns the field to write if the
     /// fate has changed. This needs neither rules nor a time.
     pub fn handle_fate(
@@ -229,6 +244,20 @@ impl States {
         let had_songs = std::mem::replace(&mut self.fate, fate).is_some();
         fate.filter(|fate| had_songs || *fate != Fate::RanOut)?
             .field(document, station)
+    }
+
+    /// Adds this node's station if it is within a span although no rule names it, as after a restart. Returns whether it has.
+    fn list_own_station(&mut self, surroundings: &Surroundings<'_>) -> bool {
+        let own = surroundings.own.1.station.as_deref();
+        let is_listed = self.stations.iter().any(|station| station.is(own));
+        let is_in_span = |own: &&str| {
+            let mark = Mark::read(surroundings.document, &Mark::music_key(own));
+            mark.is_some_and(|mark| mark.span.is_some())
+        };
+        let has_space = self.stations.len() < MAX_STATIONS;
+        let unlisted = own.filter(|_| !is_listed && has_space).filter(is_in_span);
+        self.stations.extend(unlisted.map(Station::new));
+        unlisted.is_some()
     }
 
     /// Rebuilds the list of stations. Disabled rules count too, so that a station notices when one is enabled. A station whose

@@ -46,6 +46,8 @@ pub(super) struct Station {
     running: Option<Command>,
     /// This node has put the station on air from its disk, and has yet to check whether it should play.
     pub(super) has_resumed: bool,
+    /// When somebody last started music here, as far as this node has seen.
+    pub(super) started_at: Option<Timestamp>,
     due_at: Option<Instant>,
 }
 
@@ -95,6 +97,7 @@ impl Station {
             progress: Progress::default(),
             running: None,
             has_resumed: false,
+            started_at: None,
             due_at: None,
         }
     }
@@ -112,6 +115,11 @@ impl Station {
     /// The state whose music holds; `None` outside the opening hours.
     pub(super) fn open_state(&self) -> Option<&State> {
         self.tracker.state().filter(|state| state.action.is_some())
+    }
+
+    /// Whether the music of the state that holds has been started.
+    pub(super) fn has_music(&self) -> bool {
+        self.open_state().is_some() && self.tracker.is_applied()
     }
 
     pub(super) fn hours(&self, document: &Document) -> Hours {
@@ -170,7 +178,11 @@ impl Station {
         let key = Mark::music_key(&self.name);
         let recorded = Mark::read(surroundings.document, &key);
         self.tracker.handle_mark(recorded, time);
-        if self.tracker.follow(rules, keep) {
+        let has_changed = self.tracker.follow(rules, keep);
+        if has_changed || !was_running {
+            self.tracker.end_orphaned_span(time);
+        }
+        if has_changed {
             let is_fresh = self
                 .tracker
                 .state()
@@ -199,6 +211,7 @@ impl Station {
             outputs.push_back(Output::Write(key, mark.value()));
         }
         match need {
+            Some(_) if self.is_end_overtaken() => self.pass_over_end(time, outputs),
             Some(need) => self.await_turn(need, surroundings, time, now, outputs),
             None => self.progress.need = None,
         }
@@ -258,6 +271,7 @@ impl Station {
         let source = mark.map(|mark| Source::read(surroundings.document, &self.name, mark));
         // Chosen music outlasts the rule. If it is only one song, the rule's queue ends when that returns.
         if self.tracker.is_withdrawing() && source == Some(Source::Chosen) {
+            self.started_at = None;
             return None;
         }
         let state = self.tracker.state();
@@ -301,6 +315,23 @@ impl Station {
             Some(number) => Some(Need::OwnStart(number)),
             None => (is_wanted && !is_resuming && !self.is_on_air(surroundings))
                 .then_some(Need::Restart),
+        }
+    }
+
+    /// Whether the state is an end, and somebody has started music since.
+    fn is_end_overtaken(&self) -> bool {
+        let end = self.tracker.state().filter(|state| state.action.is_none());
+        end.is_some_and(|end| self.started_at > Some(end.boundary))
+    }
+
+    /// Marks the end as applied without pausing, and without waiting for this node's turn, so that no other node pauses either.
+    fn pass_over_end(&mut self, time: Timestamp, outputs: &mut VecDeque<Output>) {
+        self.progress = Progress::default();
+        self.has_resumed = false;
+        if let Some(state) = self.tracker.state().cloned()
+            && self.tracker.is_due(time)
+        {
+            self.mark_applied(&state, state.id, time, outputs);
         }
     }
 

@@ -4,6 +4,7 @@
 
 use jiff::Timestamp;
 
+use crate::RuleId;
 use lanradio_core::resume::station_key;
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, SpeakerId, Value};
@@ -24,6 +25,8 @@ pub(super) struct Mark {
     pub(super) id: u64,
     /// For music, the number of the latest command. For a span of volume, the volume from before it.
     pub(super) detail: Option<u64>,
+    /// The state's rule, if the state is a span. Whoever finds no such span in the rules knows that it has ended.
+    pub(super) span: Option<RuleId>,
 }
 
 impl Mark {
@@ -41,12 +44,15 @@ impl Mark {
             at: Timestamp::from_microsecond(words.next()?.parse().ok()?).ok()?,
             id: words.next()?.parse().ok()?,
             detail: words.next().and_then(|word| word.parse().ok()),
+            span: words.next().and_then(|word| word.parse().ok()).map(RuleId),
         })
     }
 
     pub(super) fn value(self) -> Value {
         let detail = self.detail.map_or("-".into(), |detail| detail.to_string());
-        Value::Text(format!("{} {} {detail}", self.at.as_microsecond(), self.id))
+        let span = self.span.map_or("-".into(), |rule| rule.0.to_string());
+        let at = self.at.as_microsecond();
+        Value::Text(format!("{at} {} {detail} {span}", self.id))
     }
 }
 

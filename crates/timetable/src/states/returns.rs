@@ -13,7 +13,7 @@ use super::interface::Output;
 use super::music::{Station, plays_on};
 use super::records::Mark;
 use crate::{Rule, Timetable};
-use lanradio_core::site::{Document, WayBack, temporary_moves};
+use lanradio_core::site::{Document, Occasion, TemporaryMove, WayBack, temporary_moves};
 use lanradio_wire::site::{Key, Stamp, Value};
 use lanradio_wire::time::Instant;
 
@@ -67,15 +67,15 @@ impl Returns {
         let known = std::mem::take(&mut self.ready_at);
         self.due_at = None;
         for away in temporary_moves(document) {
+            let home = ending(&away, stations, time);
             let id = (away.key, away.stamp);
             let ready_at = known.get(&id).copied().unwrap_or(now + RETURN_AFTER);
-            if is_over(&away.way_back, stations, time) {
-                if now >= ready_at {
-                    let home = Value::Text(away.way_back.home);
-                    outputs.push_back(Output::Return(id.0.clone(), home));
-                } else {
-                    self.due_at = Some(self.due_at.map_or(ready_at, |at| at.min(ready_at)));
+            match home {
+                Some(home) if now >= ready_at => {
+                    outputs.push_back(Output::Return(id.0.clone(), home))
                 }
+                Some(_) => self.due_at = Some(self.due_at.map_or(ready_at, |at| at.min(ready_at))),
+                None => {}
             }
             self.ready_at.insert(id, ready_at);
         }
@@ -86,10 +86,16 @@ impl Returns {
     }
 }
 
-/// Whether the home has had a boundary since the move. A clock that is set back far counts as one, as it does for the music.
-fn is_over(way_back: &WayBack, stations: &[Station], time: Timestamp) -> bool {
-    let since = Timestamp::from_microsecond(way_back.since_us).unwrap_or(Timestamp::MIN);
-    let home = stations.iter().find(|known| known.is(Some(&way_back.home)));
-    home.and_then(Station::last_boundary)
-        .is_some_and(|boundary| boundary > since || is_far_ahead(since, time))
+/// The value that ends a move, if its home has had a boundary since. A clock that is set back far counts as one, as it does for the music.
+fn ending(away: &TemporaryMove, stations: &[Station], time: Timestamp) -> Option<Value> {
+    let WayBack { home, since_us } = away.way_back()?;
+    let since = Timestamp::from_microsecond(*since_us).unwrap_or(Timestamp::MIN);
+    let station = stations.iter().find(|known| known.is(Some(home)))?;
+    let boundary = station.last_boundary()?;
+    let at = if is_far_ahead(since, time) {
+        Timestamp::MAX
+    } else {
+        boundary
+    };
+    away.ending(Occasion::Boundary(home, at.as_microsecond()))
 }

@@ -11,9 +11,9 @@ use jiff::Timestamp;
 use super::holding::State;
 use super::interface::{FADE, Output, Ramp, Surroundings};
 use super::music::Station;
+use super::room_rules::RoomRules;
 use super::tracker::{Snapshot, Tracker};
-use crate::Rule;
-use lanradio_core::site::Loan;
+use lanradio_core::site::{Loan, Overrides};
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, SpeakerId};
 use lanradio_wire::time::Instant;
@@ -55,17 +55,20 @@ impl RoomMusic {
         };
         let address = Some((own.name.clone(), speaker.id));
         rules.is_edited |= std::mem::replace(&mut self.address, address) != self.address;
-        self.tracker.follow(rules, |rule: &Rule| {
-            rule.music().is_some() && rule.addresses(&own.name, speaker.id, None)
-        });
-        let open = self.tracker.state().filter(|state| state.action.is_some());
-        let wanted = open.filter(|_| !speaker.fixed.station).and_then(|state| {
-            let station = rules.table.rule(state.rule)?.music_station()?.into();
-            let start = state.id;
-            Some(Loan { start, station })
-        });
-        let mut station = own.station.clone();
+        let playing = Overrides::of(surroundings.document, process, own)
+            .unwrap_or_default()
+            .playing();
+        let room = RoomRules {
+            table: rules.table,
+            room: &own.name,
+            speaker: speaker.id,
+            usual: playing.usual.station(),
+        };
+        self.tracker.follow(rules, |rule| room.names_room(rule));
         let current = Loan::of(surroundings.document, process, own);
+        let wanted = self.wanted(room, current.as_ref(), stations, rules.time);
+        let wanted = wanted.filter(|_| !speaker.fixed.station);
+        let mut station = own.station.clone();
         let is_on = |loan: &Loan| {
             own.station
                 .as_ref()
@@ -94,6 +97,34 @@ impl RoomMusic {
         }
         let known = stations.iter().find(|known| known.is(station.as_deref()));
         self.follow_start(station, known.and_then(Station::open_state), rules, outputs);
+    }
+
+    /// The loan that the room should have. A rule takes the room only once its music has started, and until then the room plays on.
+    fn wanted(
+        &self,
+        room: RoomRules<'_>,
+        current: Option<&Loan>,
+        stations: &[Station],
+        time: Timestamp,
+    ) -> Option<Loan> {
+        if let Some(trial) = current.filter(|loan| **loan == room.trial(&loan.station, time)) {
+            return Some(trial.clone());
+        }
+        let state = self
+            .tracker
+            .state()
+            .filter(|state| room.is_held_by(state, time))?;
+        let loan = Loan {
+            start: state.id,
+            station: room.table.rule(state.rule)?.music_station()?.into(),
+        };
+        let station_of = |loan: &Loan| stations.iter().find(|known| known.is(Some(&loan.station)));
+        if station_of(&loan).is_some_and(Station::has_music) {
+            return Some(loan);
+        }
+        let is_open =
+            |loan: &&Loan| station_of(loan).is_some_and(|station| station.open_state().is_some());
+        current.filter(is_open).cloned()
     }
 
     /// Wakes the room if a rule has started music on its station, and joins that rule's ramp.

@@ -51,6 +51,8 @@ enum Cause {
     Shift,
     /// The rule of the span that was applied last is gone. The state is due even if it is older than the mark.
     Withdrawal,
+    /// No rule yields the span that the mark names, and this node has not seen it end. The state is due unless a later one is marked.
+    Orphan,
     /// The span that was applied last still holds, but from a different boundary. The mark passes to this state.
     Continuation,
     /// The previous rule is gone and has left nothing to end, or it still holds from a different boundary. Nothing is applied.
@@ -81,7 +83,13 @@ impl Tracker {
 
     /// Whether the state has yet to end a span whose rule is gone.
     pub(super) fn is_withdrawing(&self) -> bool {
-        self.cause == Cause::Withdrawal && !self.is_done
+        matches!(self.cause, Cause::Withdrawal | Cause::Orphan) && !self.is_done
+    }
+
+    /// Whether the state has been applied, or need not be.
+    pub(super) fn is_applied(&self) -> bool {
+        let both = self.mark.zip(self.state.as_ref());
+        self.is_done || both.is_some_and(|(mark, state)| mark.id == state.id)
     }
 
     /// Within this range, [`Tracker::follow`] does nothing unless the rules are edited.
@@ -138,6 +146,33 @@ impl Tracker {
         has_changed
     }
 
+    /// Ends the span that the mark names, if the state that [`Tracker::follow`] has just found would leave it open.
+    pub(super) fn end_orphaned_span(&mut self, time: Timestamp) {
+        let mark = self.mark.filter(|mark| !is_far_ahead(mark.at, time));
+        let Some((mark, rule)) = mark.and_then(|mark| Some((mark, mark.span?))) else {
+            return;
+        };
+        let sees_to_it = |state: &State| {
+            let is_same_span = state.id == mark.id || state.rule == rule && state.is_span;
+            is_same_span
+                || state.at >= mark.at
+                || matches!(self.cause, Cause::Shift | Cause::Withdrawal)
+        };
+        if self.state.as_ref().is_some_and(sees_to_it) {
+            return;
+        }
+        let outer = self.state.take().filter(|state| state.is_span);
+        self.state = Some(match outer {
+            Some(outer) => State {
+                at: mark.at,
+                ..outer
+            },
+            None => State::end_of(rule, mark.id, mark.at, mark.at),
+        });
+        self.cause = Cause::Orphan;
+        self.is_done = false;
+    }
+
     /// Adopts the document's mark, unless this node knows a later one.
     pub(super) fn handle_mark(&mut self, mark: Option<Mark>, time: Timestamp) {
         let time_of = |mark: Option<Mark>| Some(mark?.at).filter(|at| !is_far_ahead(*at, time));
@@ -180,7 +215,7 @@ impl Tracker {
                 mark.at = mark.at.max(after);
                 false
             }
-            Cause::Time | Cause::Enabling => state.at >= mark.at,
+            Cause::Time | Cause::Enabling | Cause::Orphan => state.at >= mark.at,
         };
         self.is_done = !is_due;
         is_due
@@ -198,6 +233,7 @@ impl Tracker {
             at: earlier.map_or(state.at, |mark| mark.at.max(state.at)),
             id: state.id,
             detail,
+            span: state.is_span.then_some(state.rule),
         })
     }
 

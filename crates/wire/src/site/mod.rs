@@ -320,6 +320,7 @@ mod tests {
             rooms_digest: None,
             left: None,
             has_announcement: None,
+            is_streaming: None,
             expects_leader: None,
             active_stations: None,
         }

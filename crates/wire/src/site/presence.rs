@@ -83,6 +83,9 @@ pub struct Presence {
     /// The stations that may be on air, as far as it knows. Only a settled node's answer to a query has them.
     #[n(20)]
     pub active_stations: Option<StationSet>,
+    /// True while a browser or a player gets the station's sound from it by HTTP. It is `None` otherwise.
+    #[n(21)]
+    pub is_streaming: Option<bool>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.

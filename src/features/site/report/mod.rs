@@ -306,36 +306,14 @@ impl Report {
         self
     }
 
-    /// Marks the rooms that will return to their home. `view` is the one that this report was made from.
-    pub(crate) fn mark_temporary(&mut self, view: &View, has_opening_hours: impl Fn(&str) -> bool) {
-        for (room, main) in self
-            .rooms
-            .iter_mut()
-            .zip(view.rooms.iter().map(site::Room::main))
-        {
-            room.temporary = main.is_lent
-                || main.is_away && main.home.as_deref().is_some_and(&has_opening_hours);
-        }
-    }
-
-    /// Adds the stations' opening hours, and when the rooms that are away return.
-    pub(crate) fn add_hours(&mut self, view: &View, hours_of: impl Fn(&str) -> Option<Hours>) {
+    /// Adds the stations' opening hours.
+    pub(crate) fn add_hours(&mut self, hours_of: impl Fn(&str) -> Option<Hours>) {
         for station in &mut self.stations {
             let hours = hours_of(station.name.as_deref().unwrap_or_default());
             station.hours = hours.map(|hours| Hours {
                 playing: hours.playing && station.now_playing.is_some(),
                 ..hours
             });
-        }
-        for (room, known) in self.rooms.iter_mut().zip(&view.rooms) {
-            let main = known.main();
-            let deciding = if main.is_lent {
-                &main.station
-            } else {
-                &main.home
-            };
-            let deciding = deciding.as_deref().filter(|_| room.temporary);
-            room.returns_at = deciding.and_then(|station| hours_of(station)?.until);
         }
     }
 
@@ -386,9 +364,9 @@ impl Room {
             muted: main.info.volume.is_muted,
             sleep_minutes: match main.sleep {
                 Sleep::After(left) => Some(left.as_secs().div_ceil(60)),
-                Sleep::Awake | Sleep::Asleep => None,
+                Sleep::Awake | Sleep::Fading | Sleep::Asleep => None,
             },
-            asleep: main.sleep == Sleep::Asleep,
+            asleep: main.sleep.is_asleep(),
             announcement: room.speakers.iter().any(|speaker| speaker.has_announcement),
             speakers: room
                 .speakers

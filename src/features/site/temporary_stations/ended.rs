@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::features::site::report::now_playing::NowPlaying;
-use lanradio_core::site::{Site, View, moves_to, temporary_stations};
+use lanradio_core::site::{Occasion, Site, View, temporary_stations};
 use lanradio_core::station::Node;
 use lanradio_core::station::directory::Directory;
 use lanradio_core::station::queue::EntryId;
 use lanradio_wire::StationId;
-use lanradio_wire::site::{Playback, Value};
+use lanradio_wire::site::Playback;
 use lanradio_wire::time::Instant;
 
 /// A station that this node has not seen on air has this long to start, or to resume after a power cut.
@@ -70,7 +70,7 @@ impl EndedStations {
                 Stage::Starting { until } if now < until => Stage::Starting { until },
                 Stage::Starting { .. } | Stage::OnAir => Stage::Ended(OldMusic::of(main)),
                 Stage::Ended(old) if old.is_followed_by_new(main) => {
-                    move_to_main(&name, site);
+                    site.end_overrides(Occasion::MainFollows(&name));
                     continue;
                 }
                 Stage::Ended(old) => Stage::Ended(old.with_leader(main.leader)),
@@ -127,10 +127,4 @@ fn songs_of(node: &Node) -> BTreeSet<EntryId> {
     let queue = node.plan().queue();
     let songs = queue.entries().chain(queue.fallback_entries());
     songs.map(|song| song.id).collect()
-}
-
-fn move_to_main(station: &str, site: &mut Site) {
-    let moves = moves_to(site.document(), station).into_iter();
-    let main = Value::Text(String::new());
-    site.amend(moves.map(|key| (key, Some(main.clone()))).collect());
 }

@@ -50,11 +50,14 @@ impl Participant {
     fn handle_engine_output(&mut self, output: EngineOutput) {
         let is_bridge = matches!(self.role, Role::Bridge(_));
         match output {
-            EngineOutput::Node(output) => match self.member.handle_node_output(output) {
-                Some(event) if self.role.sends() => self.handle_sender_event(event),
-                Some(event) if !is_bridge => self.handle_listener_event(event),
-                _ => {}
-            },
+            EngineOutput::Node(output) => {
+                let event = self.member.handle_node_output(output);
+                match event.inspect(|event| self.starts.handle_event(event)) {
+                    Some(event) if self.role.sends() => self.handle_sender_event(event),
+                    Some(event) if !is_bridge => self.handle_listener_event(event),
+                    _ => {}
+                }
+            }
             EngineOutput::Unicast { to, message } => {
                 self.member.emit(MemberOutput::Unicast { to, message })
             }

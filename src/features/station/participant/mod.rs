@@ -17,11 +17,11 @@ mod idle_pause;
 mod interruptions;
 mod keys;
 mod leaving;
-mod music;
 mod picks;
 mod quorum;
 mod reporter;
 mod sources;
+mod starts;
 mod status_line;
 pub(crate) mod symptoms;
 mod takeovers;
@@ -104,6 +104,7 @@ pub(crate) struct Participant {
     phase: Phase,
     audience: Audience,
     idle_pause: idle_pause::IdlePause,
+    starts: starts::Starts,
     /// When the program started, which may be long before it had a network.
     started: Instant,
     /// By this time, any station that is on air has been heard.
@@ -154,6 +155,7 @@ impl Participant {
         Participant {
             audience: Audience::of(&role, now),
             idle_pause: Default::default(),
+            starts: starts::Starts::new(matches!(role, Role::Send)),
             reporter: Reporter::new(max_buffer, &mut member),
             member,
             speaker: None,
@@ -353,11 +355,6 @@ impl Participant {
     pub(crate) fn has_music_run_out(&self) -> bool {
         self.end_reason
             .is_some_and(|reason| reason != EndReason::Stopped)
-    }
-
-    /// Whether the station's music was stopped or has played to its end, as opposed to being lost.
-    pub(crate) fn has_music_ended(&self) -> bool {
-        matches!(self.end_reason, Some(EndReason::Stopped | EndReason::Ended))
     }
 
     /// Whether the node may move to another multicast group.

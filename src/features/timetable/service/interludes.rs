@@ -4,13 +4,11 @@
 //! standby that has just taken over does it too.
 
 use super::context::Context;
-use lanradio_core::site::{Site, Tuning, temporary_moves};
+use lanradio_core::site::{Occasion, Site};
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{EntryId, Stamp, Turn};
 use lanradio_timetable::states::Source;
 use lanradio_wire::control::{EndReason, State};
-use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::Value;
 use lanradio_wire::time::Instant;
 
 /// What this node has seen of the station that it leads.
@@ -32,7 +30,7 @@ impl Interludes {
     pub(super) fn handle_timeout(&mut self, cx: &mut Context<'_>) {
         let now = cx.now();
         if let Some((station, _)) = self.played_out.take_if(|(_, at)| *at <= now) {
-            send_rooms_home(&station, cx.site);
+            cx.site.end_overrides(Occasion::PlayedOut(&station));
         }
         if cx.node.state().is_none() || cx.is_moving {
             self.checked = None;
@@ -119,15 +117,4 @@ fn record(source: Source, station: &str, site: &mut Site) {
         // This fails only if the document is full.
         let _ = site.write(vec![(key, Some(value))]);
     }
-}
-
-/// Ends the temporary moves to a station. An amendment loses to any later move.
-fn send_rooms_home(station: &str, site: &mut Site) {
-    let here = temporary_moves(site.document()).filter(
-        |away| matches!(&away.tuning, Tuning::Station(name) if is_same_name(name, station)),
-    );
-    site.amend(
-        here.map(|away| (away.key, Some(Value::Text(away.way_back.home))))
-            .collect(),
-    );
 }

@@ -13,6 +13,7 @@ mod log;
 mod music;
 mod muting;
 mod requests;
+mod room_trials;
 mod rooms;
 mod sounds;
 mod states;
@@ -57,6 +58,7 @@ pub(crate) struct TimetableService {
     alarm: alarm::Alarm,
     bells: bells::Bells,
     trials: trials::Trials,
+    room_trials: room_trials::RoomTrials,
     log: log::Log,
     states: states::States,
     interludes: interludes::Interludes,
@@ -87,6 +89,7 @@ impl TimetableService {
             alarm: alarm::Alarm::new(config.max_volume, now),
             bells: bells::Bells::new(storage, config.started),
             trials: trials::Trials::default(),
+            room_trials: room_trials::RoomTrials::default(),
             log: log::Log::default(),
             states: states::States::new(&config),
             interludes: interludes::Interludes::default(),
@@ -145,8 +148,12 @@ impl TimetableService {
         self.advance_uploads(cx);
         self.store_music_kinds(cx);
         let time = self.clock.time();
+        let now = cx.now();
+        let trusted = self.trusted_time(now);
         let table = &self.table;
         let outputs = &mut self.outputs;
+        self.room_trials
+            .handle_timeout(table, trusted, cx.site, now, outputs);
         self.alarm.handle_timeout(time, &self.sounds, cx, outputs);
         self.trials
             .handle_timeout(&self.sounds, cx.site, cx.now(), outputs);
@@ -177,6 +184,7 @@ impl TimetableService {
             self.alarm.poll_timeout(),
             self.bells.poll_timeout(),
             self.trials.poll_timeout(),
+            self.room_trials.poll_timeout(),
             self.states.poll_timeout(),
             self.interludes.poll_timeout(),
         ];

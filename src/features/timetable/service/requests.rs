@@ -302,9 +302,10 @@ impl TimetableService {
                         // This fails only if the document is full, and the music plays all the same.
                         let _ = cx.site.write(vec![(key, Some(value))]);
                     }
-                    let reply = reply.map(Trial::Music);
-                    self.outputs
-                        .push_back(Output::Request(Call { request, reply }.into()));
+                    if let Some(reply) = self.room_trials.handle_request(rule, reply, cx.site) {
+                        self.outputs
+                            .push_back(Output::Request(Call { request, reply }.into()));
+                    }
                 }
                 Err(error) => reply.refuse(error),
             },

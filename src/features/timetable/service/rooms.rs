@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
+
+use super::room_trials::room_rules;
 use super::{Context, TimetableService};
 use crate::api::error::RequestError;
 use crate::api::request::Call;
@@ -50,25 +53,48 @@ impl TimetableService {
     ) {
         report.timetable = Summary::new(&self.table, self.digest, self.clock.source());
         let time = self.trusted_time(now);
-        report.mark_temporary(view, |home| {
-            states::has_opening_hours(&self.table, home, time)
+        // The rooms that leave a rule's station end its hours for those who watch it.
+        let mut leaving = Vec::new();
+        for (room, known) in report.rooms.iter_mut().zip(&view.rooms) {
+            let main = known.main();
+            let home = main.home.as_deref().filter(|_| main.is_away);
+            let home = home.filter(|home| states::has_opening_hours(&self.table, home, time));
+            let returns_at = if main.is_lent {
+                time.and_then(|time| room_rules(&self.table, main).returns_at(time))
+            } else {
+                home.and_then(|home| self.states.hours(home, site)?.until)
+            };
+            room.temporary = returns_at.is_some() || home.is_some();
+            room.returns_at = returns_at.map(|at| self.in_site_zone(at));
+            leaving.extend(returns_at.filter(|_| main.is_lent).map(|at| (main, at)));
+        }
+        report.add_hours(|station| {
+            let here = leaving.iter().filter(|(speaker, _)| speaker.is_on(station));
+            self.hours(station, here.map(|(_, at)| *at).max(), site)
         });
-        report.add_hours(view, |station| self.hours(station, site));
     }
 
-    /// The opening hours of a station.
-    fn hours(&self, station: &str, site: &Site) -> Option<Hours> {
+    /// The opening hours of a station, whose rooms may all have left at `left_at`.
+    fn hours(&self, station: &str, left_at: Option<Timestamp>, site: &Site) -> Option<Hours> {
         let hours = self.states.hours(station, site)?;
         let rule = hours.open.and_then(|(id, _)| self.table.rule(id));
-        let zone = zone_of(&self.table);
+        let until = hours.until.into_iter().chain(left_at).min();
         Some(Hours {
             rule: rule.map(|rule| rule.id.to_string()),
             music: rule.and_then(Rule::music).map(Into::into),
             playing: hours.has_rules_music,
-            until: hours
-                .until
-                .map(|at| at.display_with_offset(zone.to_offset(at)).to_string()),
+            until: until.map(|at| self.in_site_zone(at)),
         })
+    }
+
+    fn in_site_zone(&self, at: Timestamp) -> String {
+        let offset = zone_of(&self.table).to_offset(at);
+        at.display_with_offset(offset).to_string()
+    }
+
+    /// Tells the timetable that somebody has started music on this node's station.
+    pub(crate) fn handle_started(&mut self, now: Instant) {
+        self.states.handle_started(now);
     }
 
     /// Whether any rule names this station, even a disabled one.

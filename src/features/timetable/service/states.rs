@@ -35,7 +35,7 @@ use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 
 /// How often answers are polled, because a host answers from its own thread, which does not wake this one.
-const POLLS_EVERY: Duration = Duration::from_millis(100);
+pub(super) const POLLS_EVERY: Duration = Duration::from_millis(100);
 /// Longer than the requests' own timeouts, so it matters only if a host hangs.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(45);
 
@@ -139,6 +139,10 @@ impl States {
         if cx.node.timetable_requests() != requests {
             outputs.push_back(Output::Requests(requests));
         }
+    }
+
+    pub(super) fn handle_started(&mut self, now: Instant) {
+        self.machine.handle_started(now);
     }
 
     /// The rules whose music is due, and has yet to start.

@@ -147,11 +147,6 @@ pub(super) fn try_music(
     site: &mut Site,
 ) -> Result<EnqueueAt, RequestError> {
     let name = Name::of(rule).ok_or(RequestError::Internal("this rule plays no music"))?;
-    if !rule.rooms.is_empty() {
-        return Err(RequestError::Invalid(
-            "music for chosen rooms cannot be tried; play it there yourself, or set the rule to start in a minute".into(),
-        ));
-    }
     let station = &*rule.music_station().unwrap_or_default();
     let shuffle = matches!(rule.action, Action::Play { shuffle: true, .. });
     let request = music.replacement(station, &name, shuffle, number, &site.saved())?;

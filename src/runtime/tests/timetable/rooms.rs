@@ -1,11 +1,13 @@
 //! Music rules for chosen rooms, and the ramps of rules. The world begins at 06:16:40.
 
+use super::super::disk::DEAD_RADIO;
 use super::super::sleep::{gain, set_timer};
 use super::super::storage::Card;
 use super::super::{Id, World, flags, looped, resident};
 use super::{add_rules, play};
 use crate::features::site::request::GetSite;
-use lanradio_core::site::Edit;
+use crate::features::timetable::request::{GetTimetable, TryRule};
+use lanradio_core::site::{Edit, SavedEdit};
 use lanradio_timetable::{Action, Rule};
 
 const STATION: &str = "bedroom (timetable)";
@@ -13,6 +15,7 @@ const STATION: &str = "bedroom (timetable)";
 /// A resident bedroom and a kitchen with music, 10 s after the start. The bedroom's rule lasts from 20 s to 80 s, and rises for 40 s.
 fn home(card: &Card) -> (World, Id, Id) {
     let mut world = World::with(&["old", "alto", "bass"]);
+    world.allow_hosts();
     let bedroom = world.listen("bedroom", &resident(card));
     let kitchen = world.listen("kitchen", &flags());
     world.offer(bedroom, &["alto", "bass"]);
@@ -96,6 +99,81 @@ fn music_fades_before_the_room_leaves_it_and_a_later_move_by_hand_wins() {
             ("-".into(), 1.0)
         );
     }
+}
+
+/// A bedroom that plays the sender's music, and has the library, 5 s after the start.
+fn bedroom_with_old_music() -> (World, Id) {
+    let mut world = World::with(&["old", "alto", "bass"]);
+    world.allow_hosts();
+    let bedroom = world.listen("bedroom", &flags());
+    world.offer(bedroom, &["alto", "bass"]);
+    world.send("office", &["old"], &looped());
+    world.run(5.0);
+    (world, bedroom)
+}
+
+fn for_bedroom(when: &str, music: &str) -> Rule {
+    Rule {
+        rooms: vec!["bedroom".into()],
+        ..play(when, music, false)
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn room_plays_on_while_the_radio_of_its_rule_is_down() {
+    let (mut world, bedroom) = bedroom_with_old_music();
+    let radio = SavedEdit::SaveRadio("News".into(), DEAD_RADIO.into());
+    world.edit_site(bedroom, Edit::Saved(radio)).unwrap();
+    add_rules(
+        &mut world,
+        bedroom,
+        vec![for_bedroom("06:17-07:00", "radio:News")],
+    );
+    world.run(60.0);
+    assert_eq!(place(&mut world, bedroom).0, "-");
+    assert_eq!(gain(&world, bedroom), 1.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn single_time_holds_its_room_until_the_opening_hours_start() {
+    let (mut world, bedroom) = bedroom_with_old_music();
+    let rules = vec![
+        for_bedroom("06:17", "Album"),
+        play("06:17:30-07:00", "Album", false),
+    ];
+    add_rules(&mut world, bedroom, rules);
+    world.run(30.0);
+    let room = world.ask(bedroom, GetSite).unwrap().rooms.remove(0);
+    assert_eq!(room.station.as_deref(), Some(STATION));
+    assert!(room.returns_at.unwrap().contains("T06:17:30"));
+    world.run(22.0);
+    assert_eq!(place(&mut world, bedroom).0, "-");
+}
+
+#[test]
+#[ignore = "slow"]
+fn trial_moves_the_room_until_the_next_boundary() {
+    let (mut world, bedroom) = bedroom_with_old_music();
+    let rules = vec![
+        for_bedroom("09:00-10:00", "Album"),
+        play("06:17:30-07:00", "Album", false),
+    ];
+    add_rules(&mut world, bedroom, rules);
+    let (table, _) = world.ask(bedroom, GetTimetable).unwrap();
+    let rule = table.rules.iter().find(|rule| !rule.rooms.is_empty());
+    let request = TryRule {
+        number: 7,
+        rule: rule.unwrap().id,
+        keep_wishes: false,
+    };
+    world.ask(bedroom, request).unwrap();
+    world.run(30.0);
+    assert_eq!(place(&mut world, bedroom).0, STATION);
+    assert!(world[bedroom].songs().contains(&"alto"));
+    world.run(25.0);
+    assert_eq!(place(&mut world, bedroom).0, "-");
 }
 
 #[test]

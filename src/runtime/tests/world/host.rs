@@ -12,11 +12,12 @@ use serde_json::Value;
 use super::speaker::{MockOutput, Played, RecordingSpeaker, SilentSounds};
 use super::system::{GROUP, Sent, System};
 use crate::api::calls::Envelope;
-use crate::api::error::RequestError;
 use crate::api::http::limits::Limits;
+use crate::api::request::Call;
 use crate::base::error::AppError;
 use crate::base::storage::Storage;
 use crate::features::library::link::LibraryLink;
+use crate::features::library::request::Enqueue;
 use crate::features::library::service::SiteLibrary;
 use crate::features::site::keeping::SiteDisk;
 use crate::features::station::member::Member;
@@ -82,6 +83,8 @@ pub(in super::super) struct Host {
     pub(in super::super) blocked: &'static [Channel],
     /// Its new requests to other nodes.
     pub(super) fetches: Vec<(Purpose, Job)>,
+    /// Its new requests for a host, each with its station.
+    pub(super) for_hosts: Vec<(String, Call<Enqueue>)>,
     /// `None` once it has exited or was killed.
     process: Option<Process>,
     played: Rc<RefCell<Played>>,
@@ -194,6 +197,7 @@ impl Host {
             is_asleep: false,
             blocked: &[],
             fetches: Vec::new(),
+            for_hosts: Vec::new(),
             process: None,
             played,
             due_at: now,
@@ -350,9 +354,7 @@ impl Host {
                 Output::Notice(notice) => self.record(&notice),
                 Output::Respond(response) => response.send(),
                 Output::Fetch(purpose, job) => self.fetches.push((purpose, job)),
-                Output::Host(_, call) => call.reply.refuse(RequestError::System(
-                    "a virtual computer starts no host".into(),
-                )),
+                Output::Host(station, call) => self.for_hosts.push((station, call)),
                 Output::Interrupt => self.is_stopping = true,
                 Output::Tick => {
                     services.participant.show_status(|status| {

@@ -12,6 +12,7 @@ mod network;
 mod speaker;
 mod system;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::{Index, IndexMut};
 use std::rc::Rc;
@@ -52,6 +53,8 @@ pub(super) struct World {
     pub(super) random: Random,
     pub(super) network: network::Network,
     hosts: Vec<Host>,
+    /// The hosts that nodes have started, by their parent and station; `None` unless they may.
+    station_hosts: Option<BTreeMap<(Id, String), Id>>,
     ether: Rc<Ether>,
     http: http::Http,
 }
@@ -66,6 +69,7 @@ impl World {
             random: Random::new(1),
             network: Default::default(),
             hosts: Vec::new(),
+            station_hosts: None,
             ether: Rc::new(Ether::new(now)),
             http: http::Http::new(),
         }
@@ -96,6 +100,11 @@ impl World {
     /// Cuts a computer's power.
     pub(super) fn kill(&mut self, id: Id) {
         self[id].cut_power();
+        let hosts = self.station_hosts.iter().flatten();
+        let own = hosts.filter(|((parent, _), _)| *parent == id);
+        for host in Vec::from_iter(own.map(|(_, host)| *host)) {
+            self[host].cut_power();
+        }
     }
 
     /// Pulls a computer's network cable, or plugs it in again.
@@ -263,6 +272,41 @@ impl World {
         for (purpose, job) in std::mem::take(&mut self[id].fetches) {
             self.http.submit(id, purpose, job);
         }
+        for (station, call) in std::mem::take(&mut self[id].for_hosts) {
+            match self.host_of(id, station) {
+                Some(host) => self[host].services().handle_own_call(call.into()),
+                None => call.reply.refuse(RequestError::System(
+                    "a virtual computer starts no host".into(),
+                )),
+            }
+        }
+    }
+
+    /// The host of a station on the computer of `parent`, which is started if necessary; `None` if this world has no hosts.
+    fn host_of(&mut self, parent: Id, station: String) -> Option<Id> {
+        let key = (parent, station);
+        let known = self.station_hosts.as_ref()?.get(&key).copied();
+        if let Some(host) = known.filter(|host| self[*host].is_running()) {
+            return Some(host);
+        }
+        let flags = Flags {
+            station: Some(&*key.1.clone().leak()),
+            is_host: true,
+            computer: Some(self[parent].addr.ip()),
+            network: self[parent].network,
+            ..super::flags()
+        };
+        let host = self.start("host", &flags, Role::Library, self.sources(&flags));
+        let site = self[parent].services().site();
+        let (document, identity) = (site.document().clone(), site.presence().identity);
+        self[host].services().inherit(&document, identity);
+        self.station_hosts.as_mut()?.insert(key, host);
+        Some(host)
+    }
+
+    /// Lets nodes start hosts from now on. Otherwise such requests are refused.
+    pub(super) fn allow_hosts(&mut self) {
+        self.station_hosts = Some(BTreeMap::new());
     }
 }
 

@@ -19,7 +19,14 @@ impl Editor<'_> {
                 MAX_SLEEP_TIMER.as_secs() / 3600
             )));
         }
-        for speaker in &self.view.find_room(room)?.speakers {
+        let room = self.view.find_room(room)?;
+        if timer.is_some() && !room.speakers.iter().any(SpeakerView::is_online) {
+            return Err(Refusal::Invalid(format!(
+                "{} is offline; set its sleep timer once its computer is running",
+                room.name()
+            )));
+        }
+        for speaker in &room.speakers {
             self.set_sleep(speaker, timer.map_or(Sleep::Awake, Sleep::After));
             // The end of a rule must not undo this.
             let loan = self.row(speaker).loan(speaker.chosen_name(), &self.tunings);
@@ -33,7 +40,7 @@ impl Editor<'_> {
 
     /// Wakes a speaker that is asleep. A timer keeps running, because people set it before they choose the music.
     pub(super) fn wake(&mut self, speaker: &SpeakerView) {
-        if speaker.sleep == Sleep::Asleep {
+        if speaker.sleep.is_asleep() {
             self.set_sleep(speaker, Sleep::Awake);
         }
     }
@@ -57,7 +64,7 @@ impl Editor<'_> {
             let stored = StoredLoan {
                 loan,
                 overrides: row.move_counter(room, &self.tunings),
-                was_asleep: was_asleep || speaker.sleep == Sleep::Asleep,
+                was_asleep: was_asleep || speaker.sleep.is_asleep(),
             };
             self.set(speaker, [(schema::LOAN, Some(stored.value()))]);
             self.wake(speaker);

@@ -11,7 +11,7 @@ use lanradio_wire::site::{Presence, Value};
 /// A speaker's stay on the station of a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loan {
-    /// Identifies the start of the rule, which lends the speaker only once.
+    /// Identifies the rule's start, or a trial of it. A speaker that somebody has moved away is not lent again under the same number.
     pub start: u64,
     /// The rule's station.
     pub station: String,
@@ -29,12 +29,7 @@ pub(in crate::site) struct StoredLoan {
 impl Loan {
     /// The loan of a running node's speaker, even if a later move has ended it.
     pub fn of(document: &Document, process: NodeId, node: &Presence) -> Option<Loan> {
-        let id = node.speaker?.id;
-        let row = if node.is_resident {
-            Row::of_resident(document, id)
-        } else {
-            Row::of_visitor(document, id, process)
-        };
+        let row = Row::of_running(document, process, node)?;
         Some(row.stored_loan()?.loan)
     }
 }

@@ -15,7 +15,7 @@ use super::room_settings::{CHANNEL, DELAY, ROOM_SETTINGS, RoomSetting, RoomValue
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
-use lanradio_wire::site::{self, Field, Fixed, Key, Speaker, SpeakerId, Stamp, Value};
+use lanradio_wire::site::{self, Field, Fixed, Key, Presence, Speaker, SpeakerId, Stamp, Value};
 pub use loans::Loan;
 pub(super) use loans::StoredLoan;
 pub use sleep::{MAX_SLEEP_TIMER, Sleep};
@@ -25,7 +25,7 @@ pub(super) use stations::{
     record_temporary_station, station_key, stations,
 };
 pub(super) use tunings::RoomTunings;
-pub use tunings::{TemporaryMove, WayBack, moves_to, temporary_moves};
+pub use tunings::{WayBack, temporary_moves};
 pub(super) use volumes::Mute;
 
 /// One row for each speaker, by its id.
@@ -120,6 +120,17 @@ pub enum Tuning {
     Off,
 }
 
+impl Tuning {
+    /// The station's name, which is empty for the unnamed one; `None` if the room is off.
+    pub fn station(&self) -> Option<&str> {
+        match self {
+            Tuning::Automatic => Some(""),
+            Tuning::Station(name) => Some(name),
+            Tuning::Off => None,
+        }
+    }
+}
+
 /// The settings that are in force for one speaker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
@@ -153,6 +164,20 @@ impl<'a> Row<'a> {
         let mut rows = document.column(SPEAKERS, PROCESS);
         let row = rows.find_map(|(row, field)| (field.value == process).then(|| row.into()));
         Row { document, id, row }
+    }
+
+    /// The row of a running node's speaker.
+    pub(super) fn of_running(
+        document: &'a Document,
+        process: NodeId,
+        node: &Presence,
+    ) -> Option<Row<'a>> {
+        let id = node.speaker?.id;
+        Some(if node.is_resident {
+            Row::of_resident(document, id)
+        } else {
+            Row::of_visitor(document, id, process)
+        })
     }
 
     /// The rows of all resident speakers.
@@ -200,11 +225,8 @@ impl<'a> Row<'a> {
             .or(as_percent(self.document.get(SETTINGS, SITE, MAX)))
             .unwrap_or(DEFAULT_MAX_VOLUME.max(given_volume.unwrap_or(0)));
         let tuning = match &flags.station {
-            Some(station) => Some(Tuning::Station(station.clone())),
-            None => match self.loan(name, rooms) {
-                Some(stored) => Some(Tuning::Station(stored.loan.station)),
-                None => self.tuning(name, rooms),
-            },
+            Some(station) => Tuning::Station(station.clone()),
+            None => self.overrides(name, rooms, None).playing().tuning,
         };
         let room = RoomValues::from_fn(|setting| {
             flags
@@ -233,7 +255,7 @@ impl<'a> Row<'a> {
         };
         Settings {
             name: name.unwrap_or(&flags.host).into(),
-            tuning: tuning.unwrap_or_default(),
+            tuning,
             speaker,
             room,
         }

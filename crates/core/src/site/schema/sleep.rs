@@ -22,11 +22,18 @@ pub enum Sleep {
     Awake,
     /// It plays for at most this long.
     After(Duration),
+    /// Its timer has ended, and its music is fading out.
+    Fading,
     /// It stays on its station, but is silent.
     Asleep,
 }
 
 impl Sleep {
+    /// Whether its timer has ended.
+    pub fn is_asleep(self) -> bool {
+        matches!(self, Sleep::Fading | Sleep::Asleep)
+    }
+
     /// The column's value for a speaker that runs as `process`, or is offline.
     pub(in crate::site) fn value(self, process: Option<NodeId>) -> Option<Value> {
         match (self, process) {
@@ -34,6 +41,7 @@ impl Sleep {
             (Sleep::After(left), Some(process)) => {
                 Some(text(&format!("{} {}", left.as_secs(), process.0)))
             }
+            (Sleep::Fading, _) => Sleep::After(Duration::ZERO).value(process),
             (Sleep::After(_), None) | (Sleep::Asleep, _) => Some(text(ASLEEP)),
         }
     }
@@ -45,7 +53,12 @@ impl Row<'_> {
         let timer = |text: &str| {
             let (seconds, counter) = text.split_once(' ')?;
             let left = Duration::from_secs(seconds.parse().ok()?).min(MAX_SLEEP_TIMER);
-            (process? == NodeId(counter.parse().ok()?)).then_some(Sleep::After(left))
+            let sleep = if left.is_zero() {
+                Sleep::Fading
+            } else {
+                Sleep::After(left)
+            };
+            (process? == NodeId(counter.parse().ok()?)).then_some(sleep)
         };
         match self.text(SLEEP) {
             Some(text) => timer(text).unwrap_or(Sleep::Asleep),

@@ -7,11 +7,13 @@
 use std::collections::BTreeMap;
 
 use super::{
-    FIXED_NAME, LAST_STATION, OFF, Row, STATION, StoredLoan, Tuning, WAY_BACK, is_name, text,
+    FIXED_NAME, LAST_STATION, OFF, Row, STATION, Sleep, StoredLoan, Tuning, WAY_BACK, is_name,
+    is_temporary_station, text,
 };
 use crate::site::document::Document;
-use lanradio_wire::directory::is_same_name;
-use lanradio_wire::site::{Key, Stamp, Value};
+use crate::site::overrides::{Override, Overrides, TemporaryMove};
+use lanradio_wire::NodeId;
+use lanradio_wire::site::{Stamp, Value};
 
 /// Where a room returns to after a temporary move.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,19 +22,6 @@ pub struct WayBack {
     pub home: String,
     /// The room returns at the first boundary of that station's opening hours after this time, in microseconds since 1970.
     pub since_us: i64,
-}
-
-/// The temporary move of one speaker.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TemporaryMove {
-    /// The field that holds the speaker's station. Amending it to the home ends the move, and overrules no later one.
-    pub key: Key,
-    /// The edit that made the move.
-    pub stamp: Stamp,
-    /// What it plays meanwhile.
-    pub tuning: Tuning,
-    /// Where and when the speaker returns.
-    pub way_back: WayBack,
 }
 
 /// What each room of resident speakers was last tuned to, by its name in lower case.
@@ -47,27 +36,29 @@ struct Tuned {
     last_station: Option<String>,
 }
 
-/// The temporary moves that have not ended.
+/// The moves that an occasion may end.
 pub fn temporary_moves(document: &Document) -> impl Iterator<Item = TemporaryMove> {
-    Row::having(document, WAY_BACK).filter_map(|row| {
+    Row::having(document, STATION).filter_map(|row| {
         let tuned = row.own_tuning()?;
         Some(TemporaryMove {
             key: row.key(STATION)?,
             stamp: tuned.stamp,
-            tuning: tuned.tuning,
-            way_back: tuned.way_back?,
+            entry: tuned.as_override(document)?,
         })
     })
 }
 
-/// The fields that tune speakers to `station`, except those of speakers that are to return to another named station.
-pub fn moves_to(document: &Document, station: &str) -> Vec<Key> {
-    let is_here = |tuned: Tuned| {
-        matches!(&tuned.tuning, Tuning::Station(name) if is_same_name(name, station))
-            && tuned.way_back.is_none_or(|way| way.home.is_empty())
-    };
-    let rows = Row::having(document, STATION).filter(|row| row.own_tuning().is_some_and(is_here));
-    rows.filter_map(|row| row.key(STATION)).collect()
+impl Tuned {
+    /// The override that this move is; `None` if it lasts.
+    fn as_override(&self, document: &Document) -> Option<Override> {
+        match (&self.tuning, self.way_back.clone()) {
+            (tuning, Some(way_back)) => Some(Override::Away(tuning.clone(), way_back)),
+            (Tuning::Station(name), None) if is_temporary_station(document, name) => {
+                Some(Override::Visit(name.clone()))
+            }
+            _ => None,
+        }
+    }
 }
 
 impl WayBack {
@@ -101,6 +92,32 @@ impl RoomTunings {
 }
 
 impl Row<'_> {
+    /// The overrides of this speaker, which runs as `process` unless it is offline.
+    pub(in crate::site) fn overrides(
+        &self,
+        room: Option<&str>,
+        rooms: &RoomTunings,
+        process: Option<NodeId>,
+    ) -> Overrides {
+        let tuned = self.latest_tuning(room, rooms);
+        let moved = tuned
+            .as_ref()
+            .and_then(|tuned| tuned.as_override(self.document));
+        let lent = self
+            .loan(room, rooms)
+            .map(|stored| Override::Rule(stored.loan));
+        let sleep = Some(self.sleep(process)).filter(|sleep| *sleep != Sleep::Awake);
+        let usual = tuned.map(|tuned| match tuned.way_back {
+            Some(way_back) => Tuning::Station(way_back.home),
+            None => tuned.tuning,
+        });
+        let list = [moved, lent, sleep.map(Override::Sleep)];
+        Overrides {
+            usual: usual.unwrap_or_default(),
+            list: list.into_iter().flatten().collect(),
+        }
+    }
+
     /// The latest tuning of this speaker, or of a resident one in its `room`. A speaker that joins a room plays what that room plays.
     pub(in crate::site) fn tuning(
         &self,

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use crate::station::planner::Start;
 use crate::station::queue::EntryId;
 use crate::station::replication::PlanRequest;
 use lanradio_wire::asset::Asset;
@@ -244,6 +245,8 @@ pub enum Event {
         /// Its outcome.
         outcome: Outcome,
     },
+    /// Somebody has started or resumed music on the station that this node leads.
+    Started(Start),
     /// A user has skipped this node's live sound.
     LiveSkipped,
     /// A command has told this leader to keep the station's media off multicast.

@@ -88,6 +88,9 @@ impl Planning<'_> {
         if matches!(change, Change::Pause | Change::Resume | Change::Toggle) {
             self.finish_slow_pause();
         }
+        if change == Change::Resume || change == Change::Toggle && is_paused && !is_live {
+            self.report_start();
+        }
         match change {
             Change::Announce {
                 voice,
@@ -326,6 +329,7 @@ impl Planning<'_> {
     fn play(&mut self, id: TrackId) -> Outcome {
         let song = self.song(id)?;
         self.choose(&song, None)?;
+        self.report_start();
         if self.plan.queue().is_paused() {
             self.apply(Op::Pause(None));
         }

@@ -91,12 +91,23 @@ pub struct Planner {
 pub enum Notice {
     /// Listeners must not play these frames, and must learn of the latest cut.
     Hush(Range<FrameIndex>),
+    /// Somebody has started or resumed music.
+    Started(Start),
     /// A user has skipped this node's live sound.
     LiveSkipped,
     /// This song has a new title.
     Retitled(EntryId),
     /// A warning for the user.
     Warning(String),
+}
+
+/// How somebody has started music. The timetable's starts do not count, because it also restores music after an outage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Start {
+    /// The station had music, which may have been paused.
+    Change,
+    /// It had none.
+    First,
 }
 
 /// The state of the leader's transmission.
@@ -248,6 +259,19 @@ impl Planning<'_> {
     /// Applies an operation to the queue, under the next number.
     pub fn apply(&mut self, op: Op) {
         self.plan.apply(self.planner.author, op);
+    }
+
+    /// Reports that somebody is starting music. Call it before the plan changes.
+    fn report_start(&mut self) {
+        let has_music = self.plan.timeline.is_live()
+            || self.coming_song().is_some()
+            || self.plan.queue().upcoming().next().is_some();
+        let start = if has_music {
+            Start::Change
+        } else {
+            Start::First
+        };
+        self.planner.notices.push_back(Notice::Started(start));
     }
 
     /// The first frame that may be changed. Nothing after the end of a run has been announced.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::losses::ADOPTION_TIMEOUT;
 use super::{Notice, PLANNED_FRAMES, Planning};
-use crate::station::queue::{Entry, Op, Place, Presence, Proposal, RequestId, SharedEntry};
+use crate::station::queue::{Entry, Op, Place, Presence, Proposal, RequestId, SharedEntry, Turn};
 use lanradio_wire::NodeId;
 
 /// How long a sender counts as waiting to leave after it has said so: three of its proposal intervals.
@@ -54,8 +54,15 @@ impl Planning<'_> {
                     if entries
                         .iter()
                         .all(|entry| self.plan.queue().knows(entry.id)) => {}
-                Op::Add(_, Place::End) => self.apply(op),
-                Op::Add(..) => self.reorder(op),
+                Op::Add(_, place) => {
+                    if self.has_run_out() {
+                        self.report_start();
+                    }
+                    match place {
+                        Place::End => self.apply(op),
+                        _ => self.reorder(op),
+                    }
+                }
                 Op::Update(entry) => self.update(node, entry),
                 Op::Remove(id) if self.plan.queue().get(id).is_some() => self.remove(id),
                 Op::Remove(id) if !self.plan.queue().knows(id) => self.apply(op),
@@ -77,6 +84,15 @@ impl Planning<'_> {
         if replaces {
             self.planner.replaced_by = Some(node);
         }
+    }
+
+    /// Whether a song that is added now would play at once.
+    fn has_run_out(&self) -> bool {
+        let queue = self.plan.queue();
+        let current = self.coming_song().and_then(|song| queue.get(song));
+        !self.plan.timeline.is_live()
+            && current.is_none_or(|song| song.turn == Turn::Fallback)
+            && queue.upcoming().next().is_none()
     }
 
     fn record_presence(&mut self, node: NodeId, presence: Presence) {

@@ -64,6 +64,7 @@ impl Planning<'_> {
         let horizon = self.horizon();
         match (live, self.plan.timeline.is_live()) {
             (Some((title, artist)), false) => {
+                self.report_start();
                 self.interrupt(horizon, FADE);
                 self.plan.timeline.append_live(title, artist);
                 self.update_run_end(horizon);

@@ -67,7 +67,7 @@ impl World {
             }
             Event::Commanded { outcome, .. } => format!("is answered: {outcome:?}"),
             Event::LiveSkipped => "is told to end its live sound".into(),
-            Event::Renamed { .. } => return None,
+            Event::Renamed { .. } | Event::Started(_) => return None,
             Event::UnicastOnly => "leaves multicast".into(),
             Event::Done => "is done".into(),
         })

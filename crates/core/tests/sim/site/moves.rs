@@ -1,7 +1,7 @@
 //! Temporary moves and temporary stations. The timetable decides when they end, so these tests do that in its place.
 
 use lanradio_core::site::{
-    Edit, Move, Refusal, Tuning, WayBack, backup, backup_with_stations, temporary_moves,
+    Edit, Move, Occasion, Refusal, Tuning, WayBack, backup, backup_with_stations, temporary_moves,
     temporary_stations,
 };
 use lanradio_wire::site::{Key, Value};
@@ -28,10 +28,7 @@ fn move_away(room: &str, station: &str) -> Edit {
 /// Lets a node end all temporary moves that it knows of.
 fn reach_boundary(world: &mut World, host: usize) {
     world.input(host, |site, _| {
-        let moves = temporary_moves(site.document());
-        let homes = moves.map(|away| (away.key, Some(Value::Text(away.way_back.home))));
-        let homes = homes.collect();
-        site.amend(homes);
+        site.end_overrides(Occasion::Boundary("main", 2));
     });
     world.run(SECOND);
 }
@@ -89,7 +86,9 @@ fn lasting_move_ends_a_temporary_one_even_if_its_author_knows_only_the_station()
         Edit::Write(vec![(station, Some(Value::Text("news".into())))]),
     );
     world.edit(0, move_away("yard", "Main"));
-    assert_eq!(temporary_moves(world.site(0).document()).count(), 0);
+    let mut moves = temporary_moves(world.site(0).document());
+    assert!(moves.all(|away| away.way_back().is_none()));
+    drop(moves);
     assert_tuned(&world, &[0, 1], "news", false);
 }
 

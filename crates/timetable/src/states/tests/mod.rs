@@ -2,6 +2,7 @@
 
 mod music;
 mod returns;
+mod room_rules;
 mod volume;
 
 use std::collections::BTreeMap;
@@ -104,6 +105,7 @@ fn presence(n: usize) -> Presence {
         rooms_digest: None,
         left: None,
         has_announcement: None,
+        is_streaming: None,
         expects_leader: None,
         active_stations: None,
         name: format!("room{n}"),

@@ -165,6 +165,60 @@ fn removed_rules_music_ends_when_it_returns_after_a_chosen_song() {
 }
 
 #[test]
+fn end_of_a_removed_rule_survives_restarts_and_other_edits() {
+    let mut site = cafe();
+    let record = |site: &mut Site, source: Source| {
+        let (key, value) = source.field(&site.nodes[0].document, "").unwrap();
+        site.write(0, key, value);
+    };
+    record(&mut site, Source::Chosen);
+    site.expect("1 12:01", &[]);
+    site.edit(|table| table.rules.clear());
+    site.expect("1 12:02", &[]);
+    for n in 0..3 {
+        site.boot(n);
+    }
+    site.expect("1 12:03", &[]);
+    site.add("20:00", Action::Announce("bell".into()));
+    site.expect("1 12:04", &[]);
+    record(&mut site, Source::Rule);
+    site.expect("1 13:00", &["1 12:04:03 0 pauses"]);
+    site.by_hand(Fate::Playing);
+    site.boot(0);
+    site.expect("1 14:00", &[]);
+}
+
+#[test]
+fn outer_span_returns_if_the_inner_rule_was_removed_just_before_a_restart() {
+    let mut site = cafe();
+    site.add("13:00-16:00", play("rock"));
+    site.expect("1 14:00", &["1 13:00:00 0 plays rock"]);
+    site.edit(|table| drop(table.rules.pop()));
+    for n in 0..3 {
+        site.boot(n);
+    }
+    site.expect("1 15:00", &["1 14:00:03 0 plays jazz"]);
+}
+
+#[test]
+fn late_end_leaves_music_that_was_started_after_it() {
+    for (started, expected) in [("1 22:50", &["1 23:30:03 0 pauses"][..]), ("1 23:20", &[])] {
+        let mut site = cafe();
+        site.cut_power();
+        site.run(started);
+        site.boot(1);
+        // The node has no trusted time yet.
+        let mut states = site.nodes[1].states.take().unwrap();
+        states.handle_started(site.now);
+        site.air.entry((0, String::new())).or_default();
+        site.run("1 23:30");
+        site.nodes[1].states = Some(states);
+        site.boot(0);
+        site.expect("2 07:00", expected);
+    }
+}
+
+#[test]
 fn span_that_was_moved_while_it_held_still_ends_with_its_rule() {
     let mut site = cafe();
     site.change(0, |rule| rule.when = "09:00-23:00".parse().unwrap());

@@ -105,6 +105,7 @@ impl Leader {
     fn handle_planner_notice(&self, ctx: &mut NodeContext, notice: Notice) {
         match notice {
             Notice::Hush(frames) => self.send_hush(ctx, frames),
+            Notice::Started(start) => ctx.emit(Event::Started(start)),
             Notice::LiveSkipped => {
                 ctx.live = None;
                 ctx.emit(Event::LiveSkipped);
