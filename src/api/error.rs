@@ -255,7 +255,7 @@ fn code_of_command(refusal: Refusal) -> ErrorCode {
         Refusal::Live => ErrorCode::LiveOnAir,
         Refusal::TooManyVoices => ErrorCode::LimitReached,
         Refusal::NothingToUndo => ErrorCode::NothingToUndo,
-        Refusal::ChangedSince => ErrorCode::Conflict,
+        Refusal::ChangedSince | Refusal::Rearranged => ErrorCode::Conflict,
     }
 }
 

@@ -230,4 +230,8 @@ pub enum Refusal {
     #[error("the queue has been cleared or replaced since; undo that first")]
     #[n(9)]
     ChangedSince,
+    /// A bare undo would pass over a shuffle or a move, and take back the music itself.
+    #[error("a shuffle or a move cannot be undone; to restore the order, choose the music again")]
+    #[n(10)]
+    Rearranged,
 }

@@ -53,7 +53,7 @@ pub(super) struct Track {
 /// `GET /api/v1/queue`. It is empty while nothing is on air.
 pub(crate) fn queue(view: &NodeView<'_>) -> Queue {
     let node = view.engine.node();
-    let can_undo = node.history().latest().is_some();
+    let can_undo = node.history().undoable().is_ok();
     if node.followed_term().is_none() {
         return Queue {
             can_undo,

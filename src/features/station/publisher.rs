@@ -59,7 +59,7 @@ impl Edition {
             plan: node.plan().digest(),
             queue: node.plan().queue().stamp(),
             has_whole_queue: node.plan().has_whole_queue(),
-            can_undo: node.history().latest().is_some(),
+            can_undo: node.history().undoable().is_ok(),
             artwork: view.artwork.clone(),
             announcements: listing::announcements(node).count(),
             seek_target: node.seek_target(),

@@ -418,6 +418,9 @@ fn undo(
                 || has_file(song)
         };
         found.ok_or(RequestError::NothingToUndo)?;
+        if edit.is_none() {
+            history.undoable()?;
+        }
         if !songs.is_empty() && !songs.iter().any(can_play) {
             return Err(RequestError::Unavailable);
         }

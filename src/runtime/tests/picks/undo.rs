@@ -9,7 +9,7 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::features::library::request::{Enqueue, Undo, When};
 use crate::features::station::participant::Place;
-use lanradio_wire::command::Change;
+use lanradio_wire::command::{Change, Refusal};
 
 fn remove(world: &mut World, node: Id, titles: &[&str]) {
     for title in titles {
@@ -51,6 +51,46 @@ fn removals_in_quick_succession_return_together_and_earlier_ones_after_them() {
     assert_eq!(world.titles(sender), ["a*", "b", "c", "x", "y", "z"]);
     world.run(360.0);
     assert_eq!(world[hall].songs(), ["a", "b", "c", "x", "y", "z"]);
+}
+
+#[test]
+fn only_a_named_undo_takes_back_music_that_was_shuffled_or_moved() {
+    for is_moved in [false, true] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        let enqueue = world.choose(&["x", "y", "z"], When::Replace);
+        let edit = Some(enqueue.number);
+        let song = world.enqueue(bar, enqueue).unwrap().ids[1].into();
+        let moved = is_moved.then_some(Change::Move { song, before: None });
+        world.change(hall, moved.unwrap_or(Change::Shuffle));
+        world.run(1.0);
+        assert_eq!(world.undo(bar), Err(Refusal::Rearranged.into()));
+        assert_eq!(world.queue(bar)["can_undo"], false);
+        assert_eq!(world.titles(bar)[0], "x*");
+        world.ask(bar, Undo { number: 1, edit }).unwrap();
+        world.run(1.0);
+        assert_eq!(world.titles(bar), ["a*", "b", "c"]);
+    }
+}
+
+#[test]
+fn previous_stays_in_the_new_music_after_a_replacement() {
+    for is_ready in [true, false] {
+        let (mut world, hall, bar, _) = on_air(60, &flags());
+        world.change(hall, Change::Next(None));
+        world.run(2.0);
+        world.disk.set_stalled(!is_ready);
+        world.pick(bar, &["x", "y"], When::Replace);
+        world.run(1.0);
+        world.change(hall, Change::Previous);
+        world.run(1.0);
+        world.disk.set_stalled(false);
+        world.run(2.0);
+        let mut songs = world[hall].songs();
+        assert_eq!(songs[..3], ["a", "b", "x"]);
+        songs.dedup();
+        assert_eq!(songs.len(), 3);
+        assert_eq!(world.titles(hall), ["x*", "y"]);
+    }
 }
 
 #[test]

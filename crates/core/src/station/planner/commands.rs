@@ -122,6 +122,8 @@ impl Planning<'_> {
                     self.skip_when_ready(song);
                 }
             }
+            // The song that users hear belongs to the old queue, and the first new one is about to begin.
+            Change::Previous if self.plan.queue().incoming().is_some() => {}
             Change::Previous => {
                 let (song, _) = self.heard()?;
                 let before = self
@@ -165,6 +167,7 @@ impl Planning<'_> {
                     self.song(song)?.id,
                     before.map(|before| before.id),
                 ));
+                self.apply(Op::Rearranged);
             }
             Change::Clear => self.reorder(Op::Clear {
                 kept: self.coming_song(),
@@ -176,6 +179,7 @@ impl Planning<'_> {
                     seed,
                     by_user: true,
                 });
+                self.apply(Op::Rearranged);
             }
             Change::Repeat(repeat) => {
                 // Asking for the loop again begins a new one, in which the song that a `clear` has left repeats.

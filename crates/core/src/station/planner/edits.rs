@@ -85,7 +85,11 @@ impl Planning<'_> {
         let is_new = entries
             .first()
             .is_some_and(|first| !self.plan.queue().knows(first.id));
-        self.reorder(Op::Replace(Box::new(Replacement {
+        self.unschedule();
+        if let Some(first) = entries.first() {
+            self.retire_old_songs(first.id, current.map(|(song, _)| song));
+        }
+        self.apply(Op::Replace(Box::new(Replacement {
             entries,
             command,
             keeps_wishes,
@@ -109,13 +113,7 @@ impl Planning<'_> {
                 return Err(Refusal::ChangedSince);
             }
             UndoTarget::Named(edit) => edit,
-            UndoTarget::Latest(_) => {
-                queue
-                    .history()
-                    .latest()
-                    .ok_or(Refusal::NothingToUndo)?
-                    .command
-            }
+            UndoTarget::Latest(_) => queue.history().undoable()?.command,
         };
         let (found, songs) = queue.history().find(edit).ok_or(Refusal::NothingToUndo)?;
         let entries = || songs.iter().map(|song| &song.entry);
@@ -148,6 +146,20 @@ impl Planning<'_> {
             self.end_run(horizon);
         }
         Ok(())
+    }
+
+    /// Forgets the songs that were played before a replacement, so that Previous cannot reach the old queue. A merge may have brought the
+    /// `first` new song already.
+    fn retire_old_songs(&mut self, first: EntryId, current: Option<EntryId>) {
+        let queue = self.plan.queue();
+        let since = queue.get(first).map_or(u64::MAX, |song| song.added);
+        let old = queue.entries().filter(|song| song.added < since);
+        let played = old
+            .map(|song| song.id)
+            .filter(|id| Some(*id) != current && !queue.is_upcoming(*id));
+        for song in Vec::from_iter(played) {
+            self.apply(Op::Retire(song));
+        }
     }
 
     fn is_undone(&self, edit: u64) -> bool {

@@ -34,6 +34,7 @@ impl Queue {
             Op::Dismiss => self.dismiss(),
             Op::Undo(undo) => self.undo(undo, number),
             Op::Expire(command) => self.history.expire(*command),
+            Op::Rearranged => self.history.mark_rearranged(),
             Op::Evict(owner) => self.sweep(owner.0, number, |_, entry| entry.owner == *owner),
             Op::Move(id, before) => self.move_before(*id, *before),
             Op::PlainShuffle { seed, by_user } => {

@@ -190,6 +190,7 @@ impl Queue {
             command,
             kind,
             interlude: self.state.interlude.filter(|_| kind != EditKind::Delete),
+            is_rearranged: false,
         });
     }
 

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use minicbor::{Decode, Encode};
 
 use super::{Entry, EntryId, MAX_ENTRIES, SharedEntry, Turn};
+use lanradio_wire::command::Refusal;
 use lanradio_wire::{NodeId, TrackId};
 
 /// How many edits can be undone in a row.
@@ -30,6 +31,10 @@ pub struct Edit {
     /// The interlude that it has ended.
     #[n(2)]
     pub interlude: Option<u64>,
+    /// A user has shuffled or moved songs since.
+    #[n(3)]
+    #[cbor(default)]
+    pub is_rearranged: bool,
 }
 
 /// What an edit did.
@@ -90,9 +95,21 @@ impl History {
         self.edits.iter().map(|(edit, _)| edit)
     }
 
-    /// The edit that a bare undo takes back.
+    /// The newest edit.
     pub fn latest(&self) -> Option<&Edit> {
         self.edits().next_back()
+    }
+
+    /// The edit that a bare undo takes back.
+    ///
+    /// # Errors
+    /// If there is none, or it is a replacement whose songs have been rearranged. The user then means the order, and not the music.
+    pub fn undoable(&self) -> Result<&Edit, Refusal> {
+        let edit = self.latest().ok_or(Refusal::NothingToUndo)?;
+        match edit.kind {
+            EditKind::Replace(..) if edit.is_rearranged => Err(Refusal::Rearranged),
+            _ => Ok(edit),
+        }
     }
 
     /// The edit that the command with this number has made or joined, with its songs.
@@ -157,6 +174,13 @@ impl History {
         self.edits.push_back((edit, Vec::new()));
         if self.edits.len() > MAX_EDITS {
             self.edits.pop_front();
+        }
+    }
+
+    /// Records that a shuffle or a move has followed all of its edits.
+    pub(super) fn mark_rearranged(&mut self) {
+        for (edit, _) in &mut self.edits {
+            edit.is_rearranged = true;
         }
     }
 

@@ -110,6 +110,9 @@ pub enum Op {
     /// Drops the edit of this command from the history, and all earlier ones.
     #[n(19)]
     Expire(#[n(0)] u64),
+    /// Records that a user has shuffled or moved songs, which cannot be undone.
+    #[n(21)]
+    Rearranged,
 }
 
 /// The fields of [`Op::Replace`].

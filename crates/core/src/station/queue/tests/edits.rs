@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use lanradio_wire::command::Refusal;
 
 const REQUEST: u64 = 77;
 
@@ -72,6 +73,24 @@ fn replacement_is_undone_to_the_same_frame_order_and_repeat_mode() {
         assert_eq!(numbers(queue.upcoming()), upcoming);
         assert!(queue.history().latest().is_none());
     }
+}
+
+#[test]
+fn bare_undo_passes_over_a_rearrangement_only_to_put_songs_back() {
+    let undoable = |queue: &Queue| queue.history().undoable().map(|edit| edit.command);
+    let mut queue = Queue::playing(Turn::Once);
+    queue.run(replace(Turn::Once, false));
+    assert_eq!(undoable(&queue), Ok(2));
+    queue.run(Op::Delete {
+        song: id(11),
+        command: 3,
+        joins: false,
+    });
+    queue.run(Op::Rearranged);
+    let mut queue = Queue::restore(queue.snapshot());
+    assert_eq!(undoable(&queue), Ok(3));
+    queue.run(undo(3, true));
+    assert_eq!(undoable(&queue), Err(Refusal::Rearranged));
 }
 
 #[test]

@@ -145,6 +145,7 @@ fn any_op(random: &mut Random, ids: u32) -> Op {
             current: other.map(|id| (id, frames)),
         })),
         44 if a % 2 == 0 => Op::Dismiss,
+        44 if a % 4 == 1 => Op::Rearranged,
         44 => Op::Expire(command),
         45..=47 => Op::Undo(Box::new(Undo {
             edit: command,
