@@ -24,6 +24,8 @@ pub trait ServiceCall: Any + Debug + Send {
     fn permission(&self) -> Permission;
     /// How far the request reaches.
     fn scope(&self) -> Scope;
+    /// The request that is to be carried out.
+    fn request_mut(&mut self) -> &mut dyn Any;
     /// Responds with an error.
     fn refuse_boxed(self: Box<Self>, error: RequestError);
 }
@@ -51,6 +53,11 @@ impl AnyCall {
     /// Responds with an error.
     pub fn refuse(self, error: RequestError) {
         self.0.refuse_boxed(error);
+    }
+
+    /// The request, if it is an `R`, whichever node is to carry it out.
+    pub fn request_mut<R: Any>(&mut self) -> Option<&mut R> {
+        self.0.request_mut().downcast_mut()
     }
 
     /// The call, if it is one of the service that handles `S`.
@@ -101,6 +108,12 @@ macro_rules! calls {
             fn scope(&self) -> $crate::api::access::Scope {
                 match self {
                     $($name::$request(_) => <$request as $crate::api::request::Request>::SCOPE,)+
+                }
+            }
+
+            fn request_mut(&mut self) -> &mut dyn std::any::Any {
+                match self {
+                    $($name::$request(call) => &mut call.request,)+
                 }
             }
 

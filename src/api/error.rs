@@ -25,7 +25,7 @@ pub enum RequestError {
         "this computer is not the leader; send the request to the leader (see lanradio status -v)"
     )]
     NotLeader,
-    #[error("this computer keeps no copy of the queue; ask another one (see GET /status)")]
+    #[error("this computer has no whole copy of the queue; ask another one (see GET /status)")]
     NoQueueCopy,
     #[error("the queue is full ({0} songs); remove some songs first")]
     QueueFull(usize),

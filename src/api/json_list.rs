@@ -46,6 +46,13 @@ impl JsonList {
     }
 }
 
+/// A document that another node has rendered.
+impl From<Vec<u8>> for JsonList {
+    fn from(document: Vec<u8>) -> JsonList {
+        JsonList(Box::new(std::iter::once(document)))
+    }
+}
+
 impl Iterator for JsonList {
     type Item = Vec<u8>;
 

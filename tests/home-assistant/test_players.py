@@ -75,7 +75,6 @@ def test_playback_commands_reach_the_station(ha, building):
 
 
 def test_action_on_all_rooms_of_a_station_runs_once(ha, building):
-    # Only the computer that takes a song is sure to list it when the action ends.
     serving, players = building.serving(), [box.player for box in building.boxes]
     for action, title in [
         ("next", "Second"),
@@ -91,6 +90,8 @@ def test_action_on_all_rooms_of_a_station_runs_once(ha, building):
     total = serving.get("queue")["total"]
     song = {"media_content_type": "music", "media_content_id": "first"}
     ha.act("media_player.play_media", players, enqueue="add", **song)
+    # Only the leader and one standby are sure to list the song when the action ends.
+    until(lambda: serving.get("queue")["total"] > total)
     assert (serving.title(), serving.get("queue")["total"]) == ("Second", total + 1)
 
 

@@ -66,7 +66,9 @@ pub struct Hush {
 pub type Outcome = Result<(), Refusal>;
 
 /// A change to the queue or its playback. Frames last 20 ms.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+///
+/// Only the changes that a user can ask for have a form in JSON, in which nodes pass requests on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(flat)]
 pub enum Change {
     /// Skip to the next song. If a track is given, skip only while that track is playing.
@@ -117,6 +119,7 @@ pub enum Change {
     Repeat(#[n(0)] Repeat),
     /// Play an announcement over the music. The command is sent again to supply a length that was unknown at first.
     #[n(13)]
+    #[serde(skip)]
     Announce {
         /// The announcement's track.
         #[n(0)]
@@ -130,9 +133,11 @@ pub enum Change {
     },
     /// Pause for want of listeners if this is true, and otherwise end such a pause. A user's pause is not affected.
     #[n(14)]
+    #[serde(skip)]
     Idle(#[n(0)] bool),
     /// Take back an edit.
     #[n(15)]
+    #[serde(skip)]
     Undo {
         /// Which one.
         #[n(0)]
@@ -141,14 +146,18 @@ pub enum Change {
         #[n(1)]
         in_library: bool,
     },
-    /// Change nothing. The answer says whether the request with this number has been carried out, and would survive the leader.
+    /// Change nothing. The answer comes once an heir holds the queue. It is a refusal unless the replacement with this number, if one is
+    /// given, has been carried out.
     #[n(16)]
-    Confirm(#[n(0)] u64),
+    #[serde(skip)]
+    Confirm(#[n(0)] Option<u64>),
     /// Set the station's buffer, in milliseconds.
     #[n(17)]
+    #[serde(skip)]
     Buffer(#[n(0)] u32),
     /// Keep the station's media off multicast from now on.
     #[n(18)]
+    #[serde(skip)]
     Unicast,
     /// Seek to this frame, but only while this song is playing.
     #[n(19)]

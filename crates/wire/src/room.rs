@@ -27,7 +27,7 @@ impl Volume {
 }
 
 /// A change to a volume.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VolumeChange {
     /// Set it to this percentage.
     To(u16),

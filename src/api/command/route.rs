@@ -131,17 +131,6 @@ impl Route {
         }
     }
 
-    /// Replaces the handler.
-    pub(crate) fn handled_by<F: Future<Output = HttpResult> + Send + 'static>(
-        self,
-        handler: impl Fn(Received) -> F + Send + Sync + 'static,
-    ) -> Route {
-        Route {
-            handler: Arc::new(move |received| Box::pin(handler(received))),
-            ..self
-        }
-    }
-
     async fn serve(
         self,
         client: RouteClient,

@@ -3,12 +3,10 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 pub use super::choice::Choice;
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
-use crate::api::endpoint::{set_fields, with_id};
 use crate::api::error::RequestError;
 use crate::api::request::{Done, Request};
 use lanradio_catalog::{AlbumId, Catalog, SongId, Years};
@@ -20,11 +18,6 @@ calls! {
     PickCall { Enqueue, Undo, Withdraw }
 }
 
-calls! {
-    /// A request to take a wish back at a station that the client names. Once it is authorised, it is forwarded like a command.
-    WithdrawalCall { WithdrawAt }
-}
-
 /// The saved playlists and radios. The site answers it.
 #[derive(Debug)]
 pub struct GetSaved;
@@ -33,9 +26,6 @@ impl Request for GetSaved {
     type Response = Arc<Saved>;
     const PERMISSION: Permission = Permission::Read;
 }
-
-/// The route of [`Withdraw`].
-pub(crate) const WITHDRAW_PATH: &str = "/api/v1/withdraw";
 
 /// Where the songs go in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,8 +48,20 @@ pub enum When {
     Wish,
 }
 
-/// Adds music to the queue of the answering node's station.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// [`When`] as nodes pass it on, with the variant that the API spells otherwise.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "When")]
+enum AnyPlace {
+    Now,
+    Replace,
+    Next,
+    End,
+    Before(EntryId),
+    Wish,
+}
+
+/// Adds music to the queue of the answering node's station, and responds once an heir holds all of it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enqueue {
     /// Identifies the request across retries.
     pub number: u64,
@@ -70,6 +72,7 @@ pub struct Enqueue {
     /// How many earlier copies of that song the choice has.
     pub start_copy: usize,
     /// Where to add it.
+    #[serde(with = "AnyPlace")]
     pub when: When,
     /// If it replaces the queue, the waiting wishes stay.
     pub keep_wishes: bool,
@@ -148,27 +151,12 @@ pub(crate) struct EnqueueBody {
     /// that were moved to the station temporarily. Stopping, clearing or replacing the queue cancels this.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) interlude: bool,
-    /// Set by a node that passes on a guest's wish. A guest's own value is replaced.
+    /// Makes it a wish of the guest with this tag. A guest's own value is replaced.
     pub(crate) guest: Option<u32>,
 }
 
-/// Adds music to the queue of any station, and starts that station if necessary.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EnqueueAt {
-    /// The station's name; empty for the unnamed one.
-    pub station: String,
-    /// The request for a node of that station.
-    pub enqueue: Enqueue,
-}
-
-impl Request for EnqueueAt {
-    type Response = Added;
-    const PERMISSION: Permission = Permission::AddSongs;
-    const SCOPE: Scope = Scope::Site;
-}
-
 /// Puts back songs that were removed or replaced.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Undo {
     /// Identifies the command across retries.
     pub number: u64,
@@ -183,7 +171,7 @@ impl Request for Undo {
 }
 
 /// Removes a wish that is still waiting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Withdraw {
     /// The wish's id in the queue.
     pub song: EntryId,
@@ -207,27 +195,12 @@ pub(crate) struct WithdrawBody {
     /// The wish's id in the queue.
     #[cfg_attr(test, schemars(with = "Option<crate::api::schema::LongId>"))]
     pub(crate) song: Option<String>,
-    /// Set by a node that passes on a guest's request. A guest's own value is replaced.
+    /// Withdraws only a wish of the guest with this tag. A guest's own value is replaced.
     pub(crate) guest: Option<u32>,
 }
 
-/// Removes a waiting wish from the queue of any station. The response is the JSON document of that station's node.
-#[derive(Clone, Debug)]
-pub struct WithdrawAt {
-    /// The station's name; empty for the unnamed one.
-    pub station: String,
-    /// The request for a node of that station.
-    pub withdraw: Withdraw,
-}
-
-impl Request for WithdrawAt {
-    type Response = Vec<u8>;
-    const PERMISSION: Permission = Permission::AddSongs;
-    const SCOPE: Scope = Scope::Site;
-}
-
 /// The response to [`Enqueue`] and [`Undo`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enqueued {
     /// The new entries, in order.
     pub ids: Vec<EntryId>,
@@ -284,9 +257,14 @@ impl Enqueue {
         matches!(self.when, When::Now | When::Replace) && self.guest.is_none()
     }
 
+    /// Whether it chooses songs of the library, as opposed to a radio or an address.
+    pub(crate) fn is_from_library(&self) -> bool {
+        !matches!(self.choice, Choice::Radio(_) | Choice::Address(_))
+    }
+
     /// Whether it has to wait for an address to open before it may change the queue.
     pub(crate) fn opens_address(&self) -> bool {
-        self.interrupts() && matches!(self.choice, Choice::Radio(_) | Choice::Address(_))
+        self.interrupts() && !self.is_from_library()
     }
 
     /// The songs of its choice from `start_at` on, whether or not they are available. In a loop, the earlier songs come after the last.
@@ -308,37 +286,6 @@ impl Enqueue {
             }
         }
         Ok(songs)
-    }
-
-    /// The JSON body with which this request is forwarded to a node of the station.
-    pub(crate) fn to_json(&self) -> Value {
-        let mut body = EnqueueBody {
-            start_at: self.start_at,
-            start_copy: Some(self.start_copy).filter(|copy| *copy > 0),
-            keep_wishes: self.keep_wishes,
-            fade: self.fade,
-            shuffle: self.shuffle,
-            repeat: self.repeat,
-            interlude: self.interlude,
-            guest: self.guest,
-            ..self.choice.clone().into()
-        };
-        match self.when {
-            When::Before(entry) => body.before = Some(entry.to_string()),
-            when => body.when = Some(when),
-        }
-        with_id(&body, self.number).into()
-    }
-}
-
-impl Withdraw {
-    /// The JSON body with which this request is forwarded to a node of the station.
-    pub(crate) fn to_json(self) -> Value {
-        let body = WithdrawBody {
-            song: Some(self.song.to_string()),
-            guest: self.guest,
-        };
-        set_fields(&body).into()
     }
 }
 

@@ -2,15 +2,13 @@
 
 use std::net::IpAddr;
 
-use super::request::{ForwardCall, ForwardCommand, SiteCall};
+use super::at_station::ForwardCall;
+use super::request::SiteCall;
 use crate::api::access::{Caller, Role};
 use crate::api::calls::AnyCall;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
-use crate::api::request::Call;
-use crate::features::library::request::{
-    Choice, Enqueue, PickCall, WITHDRAW_PATH, When, WithdrawalCall,
-};
+use crate::features::library::request::{Choice, Enqueue, When, Withdraw};
 use crate::features::library::service::SiteLibrary;
 use lanradio_core::site::{Edit, SavedEdit, Site};
 
@@ -64,44 +62,27 @@ pub(crate) fn restrict_guest(
     library: &SiteLibrary,
     site: &Site,
 ) -> Result<(), RequestError> {
-    if let Some(PickCall::Enqueue(call)) = call.as_mut_of()
+    if let Some(enqueue) = call.request_mut::<Enqueue>()
         && role() == Role::Guest
     {
-        make_wish(&mut call.request, from, library, site)?;
-    }
-    if let Some(ForwardCall::EnqueueAt(call)) = call.as_mut_of()
-        && role() == Role::Guest
-    {
-        make_wish(&mut call.request.enqueue, from, library, site)?;
-        if site.view().station(&call.request.station).is_none() {
+        make_wish(enqueue, from, library, site)?;
+        if let Some(ForwardCall {
+            station: Some(station),
+            ..
+        }) = call.as_mut_of()
+            && site.view().station(station).is_none()
+        {
             return Err(RequestError::Forbidden(
                 "guests cannot start a new station; choose one that exists",
             ));
         }
     }
-    if let Some(PickCall::Withdraw(call)) = call.as_mut_of()
+    if let Some(withdraw) = call.request_mut::<Withdraw>()
         && role() == Role::Guest
     {
-        call.request.guest = Some(tag_of(from));
-    }
-    if let Some(WithdrawalCall::WithdrawAt(call)) = call.as_mut_of()
-        && role() == Role::Guest
-    {
-        call.request.withdraw.guest = Some(tag_of(from));
+        withdraw.guest = Some(tag_of(from));
     }
     Ok(())
-}
-
-/// A withdrawal is the only command that is forwarded for a guest. Convert it after `restrict_guest`, which adds the guest's tag.
-impl From<WithdrawalCall> for ForwardCall {
-    fn from(WithdrawalCall::WithdrawAt(Call { request, reply }): WithdrawalCall) -> ForwardCall {
-        let request = ForwardCommand {
-            station: request.station,
-            path: WITHDRAW_PATH.into(),
-            body: request.withdraw.to_json().to_string().into_bytes(),
-        };
-        ForwardCall::ForwardCommand(Call { request, reply })
-    }
 }
 
 /// The tag by which a guest's wishes are recognised: a hash of the guest's address. It is never 0, which is the staff's tag.
@@ -138,11 +119,8 @@ fn make_wish(
 }
 
 fn names_address(call: &mut AnyCall) -> bool {
-    let is_address = |enqueue: &Enqueue| matches!(enqueue.choice, Choice::Address(_));
-    if let Some(PickCall::Enqueue(call)) = call.as_mut_of() {
-        is_address(&call.request)
-    } else if let Some(ForwardCall::EnqueueAt(call)) = call.as_mut_of() {
-        is_address(&call.request.enqueue)
+    if let Some(enqueue) = call.request_mut::<Enqueue>() {
+        matches!(enqueue.choice, Choice::Address(_))
     } else if let Some(SiteCall::EditSite(call)) = call.as_mut_of() {
         matches!(
             call.request.edit,

@@ -1,60 +1,98 @@
-//! Requests for other stations and speakers, which this node passes on to one of their nodes.
+//! The choice of the node that answers a request for a station or a speaker, and the wait for its response.
 //!
-//! The site lists a dead node for some seconds, so a request that gets no answer goes to the next node. The request's id keeps it from
-//! being executed twice.
+//! The site lists a dead node for some seconds, but a dead leader is replaced at once. So the leader is asked first, and a request follows
+//! it when it changes. The request's number keeps it from being carried out twice.
 
+use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
-use serde_json::Value;
-
-use super::report::leader_api;
-use super::request::{Devices, ForwardCall, GetDevices};
+use super::at_station::{Answerer, ForwardCall, Forwardable, from_json};
+use super::request::{Devices, GetDevices};
+use crate::api::calls::AnyCall;
 use crate::api::code::ErrorCode;
 use crate::api::error::{ErrorClass, RequestError};
-use crate::api::json_list::MAX_LIST_BYTES;
 use crate::api::request::{Call, Reply};
-use crate::features::library::request::{Added, Enqueue, EnqueueAt};
+use crate::features::library::request::Enqueue;
 use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
-use lanradio_core::site::{Refusal, Site};
-use lanradio_core::station::directory::Directory;
+use lanradio_core::site::{Neighbour, Refusal, Site};
+use lanradio_core::station::directory::{Directory, Listed};
 use lanradio_core::station::random::Random;
-use lanradio_media::picture::MAX_PICTURE_BYTES;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Presence};
 
-/// How long a node of another station has to answer.
+/// How long another node has to answer.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same if it has to open an address first. A running node reports a timeout of its own before that.
 const OPENING_TIMEOUT: Duration = Duration::from_secs(7);
-/// The most nodes that are tried.
+/// The same if it has to add songs, which may be a whole library. Its own timeout is shorter here too.
+const ADDING_TIMEOUT: Duration = Duration::from_secs(35);
+/// The most other nodes that are tried.
 const MAX_TRIED: usize = 3;
 
 /// What the forwarder needs from the rest of the node.
 pub(crate) enum Output {
     /// Make this request, and pass the result to [`Forwarder::handle_fetched`].
     Fetch(Job),
-    /// The same for a picture, which must not delay other requests.
-    FetchArtwork(Job),
-    /// The same for a request that waits for an address, which must not delay others either.
-    FetchOpening(Job),
-    /// Add these songs to this node's own station.
-    Enqueue(Call<Enqueue>),
+    /// Carry this authorised request out on this node.
+    Local(AnyCall),
     /// Pass these songs to this process's host of the named station, because no node of that station has answered.
     Host(String, Call<Enqueue>),
     /// Respond with the sound devices of this node's own speaker.
     Devices(Reply<Devices>),
 }
 
+/// What this node knows of the stations.
+pub(crate) struct Context<'a> {
+    pub(crate) site: &'a Site,
+    pub(crate) directory: &'a Directory,
+    pub(crate) standing: Standing,
+}
+
+/// This node's part in its own station.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Standing {
+    /// It is on its way to another station.
+    Moving,
+    OffAir,
+    Leading,
+    Following {
+        /// The leader's UDP address, unless it is unknown or behind a bridge.
+        leader: Option<SocketAddr>,
+        has_whole_queue: bool,
+    },
+}
+
 /// The requests that wait for other nodes.
 pub(crate) struct Forwarder {
-    /// The requests by key, each with the nodes that remain to be tried, the best last.
-    waiting: BTreeMap<u64, (ForwardCall, Vec<SocketAddr>)>,
+    /// The requests by the key of their job.
+    waiting: BTreeMap<u64, Waiting>,
     random: Random,
     outputs: VecDeque<Output>,
+}
+
+struct Waiting {
+    call: ForwardCall,
+    asked: Remote,
+    /// The nodes that remain to be tried, the best first.
+    rest: VecDeque<Candidate>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Candidate {
+    Own,
+    Remote(Remote),
+}
+
+/// Another node that may answer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Remote {
+    /// Its UDP address, by which the site knows it.
+    addr: SocketAddr,
+    http_port: u16,
+    is_leader: bool,
 }
 
 impl Forwarder {
@@ -66,72 +104,72 @@ impl Forwarder {
         }
     }
 
-    /// Forwards a request to a node of its station, unless it is for songs that this node adds itself. `own` is this node's address, or
-    /// `None` while it is moving to another station.
-    pub(crate) fn handle_call(
-        &mut self,
-        mut call: ForwardCall,
-        site: &Site,
-        directory: &Directory,
-        own: Option<SocketAddr>,
-    ) {
-        let nodes = match &mut call {
-            ForwardCall::ForwardQuery(call) => nodes_of(&call.request.station, site, own, false),
-            ForwardCall::ForwardCommand(call) => {
-                give_id(&mut call.request.body, self.random.bits());
-                nodes_of(&call.request.station, site, own, false)
-            }
-            ForwardCall::ForwardArtwork(call) => {
-                leader_first(&call.request.station, site, directory)
-            }
-            ForwardCall::EnqueueAt(call) => nodes_of(&call.request.station, site, None, true),
-            ForwardCall::GetDevices(asked) => match locate(&mut asked.request, site) {
-                Ok(node) => Vec::from_iter(node),
-                Err(error) => return call.refuse(error),
-            },
-        };
-        match call {
-            ForwardCall::EnqueueAt(call)
-                if own.is_some() && adds_to(&call.request.station, site.presence()) =>
-            {
-                self.outputs
-                    .push_back(Output::Enqueue(without_station(call)));
-            }
-            ForwardCall::GetDevices(call) if nodes.is_empty() => {
-                self.outputs.push_back(Output::Devices(call.reply));
-            }
-            call => {
-                let otherwise = RequestError::nothing_on_air(station_of(&call));
-                self.forward(call, nodes, otherwise);
+    /// Passes a request to the best node of its station, which may be this one.
+    pub(crate) fn handle_call(&mut self, mut call: ForwardCall, cx: &Context<'_>) {
+        let nodes = cx.candidates(&mut call);
+        let otherwise = RequestError::nothing_on_air(call.station.as_deref());
+        self.forward(call, nodes, otherwise);
+    }
+
+    /// Passes a request for a speaker's devices to that speaker's node.
+    pub(crate) fn handle_devices(&mut self, mut call: Call<GetDevices>, site: &Site) {
+        match locate(&mut call.request, site) {
+            Err(error) => call.reply.refuse(error),
+            Ok(None) => self.outputs.push_back(Output::Devices(call.reply)),
+            Ok(Some(node)) => {
+                let call = ForwardCall {
+                    station: None,
+                    call: Box::new(call),
+                };
+                self.ask(call, node, VecDeque::new());
             }
         }
     }
 
-    /// Passes the answer of another station to the waiting client, or tries the next node.
+    /// Passes another node's response to the waiting client, or tries the next node.
     pub(crate) fn handle_fetched(&mut self, fetched: Fetched) {
-        let Some((call, others)) = self.waiting.remove(&fetched.key) else {
+        let Some(Waiting { mut call, rest, .. }) = self.waiting.remove(&fetched.key) else {
             return;
         };
         match fetched.result {
-            Ok(bytes) => respond(call, bytes),
+            Ok(document) => call.call.respond(Ok(document)),
             Err(FetchError::Refused {
                 status, code, why, ..
             }) => {
                 let error = RequestError::forwarded(status, code, why);
-                match error.class() {
-                    // That node is still opening the address, and another would be no faster.
-                    _ if code == Some(ErrorCode::Timeout) && opens_address(&call) => {
-                        call.refuse(error)
-                    }
-                    ErrorClass::Unavailable => self.forward(call, others, error),
-                    _ => call.refuse(error),
+                let tries_next = match error.code() {
+                    // That node is still opening the address or adding the songs, and another would be no faster.
+                    ErrorCode::Timeout => enqueue_of(&mut call).is_none(),
+                    _ => may_differ(&error, rest.front()),
+                };
+                if tries_next {
+                    self.forward(call, rest, error);
+                } else {
+                    call.call.respond(Err(error));
                 }
             }
-            Err(error) => self.forward(
-                call,
-                others,
-                RequestError::System(format!("{error}; try again")),
-            ),
+            Err(error) => {
+                let error = RequestError::System(format!("{error}; try again"));
+                self.forward(call, rest, error);
+            }
+        }
+    }
+
+    /// Stops waiting for leaders that have been replaced, and for nodes that have left the site.
+    pub(crate) fn review(&mut self, cx: &Context<'_>) {
+        let is_replaced = |_: &u64, waiting: &mut Waiting| {
+            let station = waiting.call.station.as_deref();
+            waiting.asked.is_leader && cx.has_other_leader(station, waiting.asked.addr)
+        };
+        for (_, waiting) in Vec::from_iter(self.waiting.extract_if(.., is_replaced)) {
+            self.handle_call(waiting.call, cx);
+        }
+        let is_gone = |_: &u64, waiting: &mut Waiting| {
+            let mut nodes = cx.site.neighbours();
+            !nodes.any(|node| node.addr == waiting.asked.addr)
+        };
+        for (_, waiting) in Vec::from_iter(self.waiting.extract_if(.., is_gone)) {
+            self.forward(waiting.call, waiting.rest, RequestError::Timeout);
         }
     }
 
@@ -139,53 +177,155 @@ impl Forwarder {
         self.outputs.pop_front()
     }
 
-    /// Sends a request to the last of `nodes`. If there is none, a host takes it, or it fails with `otherwise`.
-    fn forward(&mut self, call: ForwardCall, mut nodes: Vec<SocketAddr>, otherwise: RequestError) {
-        let Some(addr) = nodes.pop() else {
-            return match call {
-                ForwardCall::EnqueueAt(call) => {
-                    let station = call.request.station.clone();
-                    self.outputs
-                        .push_back(Output::Host(station, without_station(call)));
-                }
-                call => call.refuse(otherwise),
-            };
-        };
-        if self.waiting.len() >= MAX_JOBS {
-            return call.refuse(RequestError::TooManyRequests);
+    /// Passes a request to the first of `nodes`. If there is none, a host takes it, or it fails with `otherwise`.
+    fn forward(
+        &mut self,
+        mut call: ForwardCall,
+        mut nodes: VecDeque<Candidate>,
+        otherwise: RequestError,
+    ) {
+        match nodes.pop_front() {
+            Some(Candidate::Remote(node)) => self.ask(call, node, nodes),
+            Some(Candidate::Own) => self
+                .outputs
+                .extend(call.call.into_local().map(Output::Local)),
+            None if enqueue_of(&mut call).is_some() => {
+                let songs: Box<dyn Any> = call.call;
+                let host = call.station.zip(songs.downcast().ok());
+                self.outputs
+                    .extend(host.map(|(station, songs)| Output::Host(station, *songs)));
+            }
+            None => call.call.respond(Err(otherwise)),
         }
-        let (path, body) = path_and_body(&call);
+    }
+
+    fn ask(&mut self, mut call: ForwardCall, asked: Remote, rest: VecDeque<Candidate>) {
+        if self.waiting.len() >= MAX_JOBS {
+            return call.call.respond(Err(RequestError::TooManyRequests));
+        }
+        let timeout = match enqueue_of(&mut call) {
+            Some(enqueue) if enqueue.is_from_library() => ADDING_TIMEOUT,
+            Some(_) => OPENING_TIMEOUT,
+            None => FORWARD_TIMEOUT,
+        };
+        let (path, body) = call.call.to_http();
         let key = self.random.bits();
-        let job = Job {
+        self.outputs.push_back(Output::Fetch(Job {
             key,
-            addr,
+            addr: at_port(asked.addr, asked.http_port),
             path,
             body,
-            limit_bytes: MAX_LIST_BYTES,
-            timeout: FORWARD_TIMEOUT,
-        };
-        self.outputs.push_back(match call {
-            ForwardCall::ForwardArtwork(_) => Output::FetchArtwork(Job {
-                limit_bytes: MAX_PICTURE_BYTES,
-                ..job
-            }),
-            _ if opens_address(&call) => Output::FetchOpening(Job {
-                timeout: OPENING_TIMEOUT,
-                ..job
-            }),
-            _ => Output::Fetch(job),
-        });
-        self.waiting.insert(key, (call, nodes));
+            limit_bytes: call.call.max_bytes(),
+            timeout,
+        }));
+        self.waiting.insert(key, Waiting { call, asked, rest });
     }
 }
 
-/// Whether this node adds songs to `station` itself. A room lets a host start a named station, because the room may be tuned away later.
-fn adds_to(station: &str, own: &Presence) -> bool {
-    is_tuned_to(station, own) && (station.is_empty() || !is_idle_room(own))
+impl Context<'_> {
+    /// The nodes to try for a request, the best first. A node that is off air still qualifies: it can undo, and a host can restart the
+    /// station. This node is the last, because its answer is final.
+    fn candidates(&self, call: &mut ForwardCall) -> VecDeque<Candidate> {
+        let is_for_songs = enqueue_of(call).is_some();
+        let station = call.station.as_deref();
+        let leader = self.leader_of(station);
+        let is_leader = |node: &Neighbour| Some(node.addr) == leader;
+        let can_answer = |node: &&Neighbour| {
+            let is_tuned = station.is_some_and(|name| is_tuned_to(name, &node.presence));
+            node.presence.http_port != 0
+                && (is_tuned || is_leader(node) && self.is_own(station))
+                && (is_leader(node) || !(is_for_songs && is_idle_room(&node.presence)))
+        };
+        let mut others = Vec::from_iter(self.site.neighbours().filter(can_answer));
+        others.sort_by_key(|node| (!is_leader(node), rank(&node.presence)));
+        others.truncate(MAX_TRIED);
+
+        let own = self.site.presence();
+        let before_own = match (call.call.answerer(), self.standing) {
+            (Answerer::Other, _) => None,
+            _ if !self.is_own(station) => None,
+            (_, Standing::Moving | Standing::Leading) => Some(0),
+            // A room lets a host start a named station, because the room may be tuned away later.
+            (_, Standing::OffAir) if is_for_songs => {
+                (station.is_none_or(str::is_empty) || own.speaker.is_none()).then_some(0)
+            }
+            (_, Standing::OffAir) => {
+                let is_better = |node: &&&Neighbour| rank(&node.presence) < rank(own);
+                Some(others.iter().take_while(is_better).count())
+            }
+            (Answerer::Member, _) => Some(0),
+            (
+                Answerer::Replica,
+                Standing::Following {
+                    has_whole_queue, ..
+                },
+            ) => Some(if has_whole_queue { 0 } else { others.len() }),
+            (Answerer::Leader, _) => {
+                let first = others.first();
+                Some(usize::from(first.is_some_and(|node| {
+                    is_leader(node) && stays(&node.presence)
+                })))
+            }
+        };
+        others.truncate(before_own.unwrap_or(MAX_TRIED));
+        let others = others.into_iter().map(|node| {
+            Candidate::Remote(Remote {
+                addr: node.addr,
+                http_port: node.presence.http_port,
+                is_leader: is_leader(node),
+            })
+        });
+        others.chain(before_own.map(|_| Candidate::Own)).collect()
+    }
+
+    fn is_own(&self, station: Option<&str>) -> bool {
+        station.is_none_or(|name| {
+            !matches!(self.standing, Standing::Moving) && is_tuned_to(name, self.site.presence())
+        })
+    }
+
+    /// The UDP address of a station's leader. A follower learns of a takeover before the directory does.
+    fn leader_of(&self, station: Option<&str>) -> Option<SocketAddr> {
+        match self.standing {
+            Standing::Following { leader, .. } if self.is_own(station) => leader,
+            _ => self.directory.get_by_name(station?).map(Listed::leader),
+        }
+    }
+
+    fn has_other_leader(&self, station: Option<&str>, former: SocketAddr) -> bool {
+        let leads = matches!(self.standing, Standing::Leading) && self.is_own(station);
+        leads || self.leader_of(station).is_some_and(|now| now != former)
+    }
 }
 
-fn opens_address(call: &ForwardCall) -> bool {
-    matches!(call, ForwardCall::EnqueueAt(call) if call.request.enqueue.opens_address())
+impl Forwardable for GetDevices {
+    fn to_http(&self) -> (String, Option<Vec<u8>>) {
+        (format!("/api/v1/site/devices?room={}", self.0), None)
+    }
+
+    fn parse(document: Vec<u8>) -> Result<Devices, RequestError> {
+        from_json(&document)
+    }
+}
+
+fn enqueue_of(call: &mut ForwardCall) -> Option<&mut Enqueue> {
+    call.call.request_mut().downcast_mut()
+}
+
+/// Whether the `next` node may do what another has refused. This node may know of music that has not reached the leader's library yet.
+fn may_differ(error: &RequestError, next: Option<&Candidate>) -> bool {
+    match (error.class(), error.code()) {
+        (ErrorClass::Unavailable, _) | (_, ErrorCode::NoQueueCopy | ErrorCode::RoomIsOff) => true,
+        (ErrorClass::NotFound, _) | (_, ErrorCode::MusicUnavailable) => {
+            next == Some(&Candidate::Own)
+        }
+        _ => false,
+    }
+}
+
+/// Whether a node outlasts its own music. A plain `send` does not, and other people's songs would keep it from exiting.
+fn stays(node: &Presence) -> bool {
+    node.speaker.is_some() || node.is_host || node.library != 0
 }
 
 fn is_tuned_to(station: &str, node: &Presence) -> bool {
@@ -198,45 +338,13 @@ fn is_idle_room(node: &Presence) -> bool {
     node.playback == Playback::Waiting && node.speaker.is_some()
 }
 
-/// The nodes to try for a station, the best last. This node is one of them if it has the address `own`. A node that is off air still
-/// qualifies: it can undo, and a host can restart the station.
-fn nodes_of(
-    station: &str,
-    site: &Site,
-    own: Option<SocketAddr>,
-    is_for_songs: bool,
-) -> Vec<SocketAddr> {
-    let own = own.map(|addr| (addr, site.presence()));
-    let others = site.neighbours().map(|node| (node.addr, &node.presence));
-    let can_answer = |(_, node): &(_, &Presence)| {
-        is_tuned_to(station, node) && node.http_port != 0 && !(is_for_songs && is_idle_room(node))
-    };
-    let mut nodes: Vec<_> = own.into_iter().chain(others).filter(can_answer).collect();
-    nodes.sort_by_key(|(_, node)| rank(node));
-    let best = nodes.into_iter().take(MAX_TRIED).rev();
-    best.map(|(addr, node)| at_port(addr, node.http_port))
-        .collect()
-}
-
-/// The other nodes to try for a station's artwork, the best last. That is the leader, because only it and its standbys hold the pictures.
-fn leader_first(station: &str, site: &Site, directory: &Directory) -> Vec<SocketAddr> {
-    let leader = leader_api(station, site, directory);
-    let mut nodes = nodes_of(station, site, None, false);
-    nodes.retain(|node| Some(*node) != leader);
-    nodes.extend(leader);
-    nodes
-}
-
 /// Orders the nodes of a station, the best first: those on air, then those without a speaker.
 fn rank(node: &Presence) -> Option<bool> {
     (node.playback == Playback::Waiting).then_some(node.speaker.is_some())
 }
 
-/// The address of the node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.
-fn locate(
-    GetDevices(room): &mut GetDevices,
-    site: &Site,
-) -> Result<Option<SocketAddr>, RequestError> {
+/// The node that has the speaker; `None` if this node has. The request is changed to name the speaker by its id.
+fn locate(GetDevices(room): &mut GetDevices, site: &Site) -> Result<Option<Remote>, RequestError> {
     let view = site.view();
     let speakers = view.find(room)?;
     let [speaker] = speakers[..] else {
@@ -256,90 +364,9 @@ fn locate(
         return Err(RequestError::new(ErrorCode::Conflict, why));
     }
     *room = speaker.info.id.to_string();
-    Ok(node.addr.map(|addr| at_port(addr, node.http_port)))
-}
-
-fn without_station(Call { request, reply }: Call<EnqueueAt>) -> Call<Enqueue> {
-    Call {
-        request: request.enqueue,
-        reply: reply.map(Added::from),
-    }
-}
-
-fn station_of(call: &ForwardCall) -> Option<&str> {
-    match call {
-        ForwardCall::ForwardQuery(call) => Some(&call.request.station),
-        ForwardCall::ForwardArtwork(call) => Some(&call.request.station),
-        ForwardCall::ForwardCommand(call) => Some(&call.request.station),
-        ForwardCall::EnqueueAt(call) => Some(&call.request.station),
-        ForwardCall::GetDevices(_) => None,
-    }
-}
-
-fn path_and_body(call: &ForwardCall) -> (String, Option<Vec<u8>>) {
-    match call {
-        ForwardCall::ForwardQuery(call) => (call.request.path.clone(), None),
-        ForwardCall::ForwardArtwork(call) => (call.request.path.clone(), None),
-        ForwardCall::ForwardCommand(call) => {
-            (call.request.path.clone(), Some(call.request.body.clone()))
-        }
-        ForwardCall::EnqueueAt(call) => {
-            let body = call.request.enqueue.to_json().to_string();
-            ("/api/v1/enqueue".into(), Some(body.into_bytes()))
-        }
-        ForwardCall::GetDevices(call) => (
-            format!("/api/v1/site/devices?room={}", call.request.0),
-            None,
-        ),
-    }
-}
-
-/// Passes the other node's response to the client.
-fn respond(call: ForwardCall, document: Vec<u8>) {
-    match call {
-        ForwardCall::ForwardQuery(Call { reply, .. })
-        | ForwardCall::ForwardArtwork(Call { reply, .. })
-        | ForwardCall::ForwardCommand(Call { reply, .. }) => reply.send(Ok(document)),
-        ForwardCall::EnqueueAt(call) => call.reply.send(parse(&document)),
-        ForwardCall::GetDevices(call) => call.reply.send(parse(&document)),
-    }
-}
-
-fn parse<T: DeserializeOwned>(document: &[u8]) -> Result<T, RequestError> {
-    serde_json::from_slice(document)
-        .map_err(|_| RequestError::Internal("the other computer's response cannot be read"))
-}
-
-/// Gives a command's JSON body an `id`, unless it has one. A malformed body is left for the other node to refuse.
-fn give_id(body: &mut Vec<u8>, number: u64) {
-    let text = if body.is_empty() {
-        &b"{}"[..]
-    } else {
-        &body[..]
-    };
-    if let Ok(mut command @ Value::Object(_)) = serde_json::from_slice(text)
-        && command["id"].is_null()
-    {
-        command["id"] = format!("{number:x}").into();
-        *body = command.to_string().into_bytes();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn forwarded_command_always_has_an_id() {
-        for (given, sent) in [
-            ("", r#"{"id":"1f"}"#),
-            (r#"{"by_ms":5}"#, r#"{"by_ms":5,"id":"1f"}"#),
-            (r#"{"id":"7"}"#, r#"{"id":"7"}"#),
-            ("[", "["),
-        ] {
-            let mut body = given.as_bytes().to_vec();
-            give_id(&mut body, 31);
-            assert_eq!(body, sent.as_bytes());
-        }
-    }
+    Ok(node.addr.map(|addr| Remote {
+        addr,
+        http_port: node.http_port,
+        is_leader: false,
+    }))
 }

@@ -3,6 +3,7 @@
 //! The replicated document itself is `lanradio_core::site`. The commands do not join the site, but use any running node's HTTP API.
 
 pub(crate) mod access;
+pub(crate) mod at_station;
 pub(crate) mod commands;
 pub(crate) mod edits;
 pub(crate) mod forwarder;

@@ -1,4 +1,4 @@
-//! The requests about the whole site, and those that reach another station through this node.
+//! The requests about the whole site, its rooms and its speakers.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,6 @@ use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::request::{Done, Request};
 use crate::api::role::GetRole;
-use crate::features::library::request::EnqueueAt;
 pub use crate::features::library::request::GetSaved;
 use crate::output::device::listing::Device;
 use lanradio_core::site::{ChangeId, Edit, Guard, Move};
@@ -20,8 +19,8 @@ calls! {
 }
 
 calls! {
-    /// A request for a station or a speaker that the client names.
-    ForwardCall { ForwardQuery, ForwardCommand, ForwardArtwork, EnqueueAt, GetDevices }
+    /// A request that only a speaker's own node can answer.
+    SpeakerCall { GetDevices }
 }
 
 calls! {
@@ -132,55 +131,8 @@ pub struct Joined {
     pub backup: String,
 }
 
-/// A GET request for a node of a station. The response is that node's JSON document.
-#[derive(Debug)]
-pub struct ForwardQuery {
-    /// The station's name; empty for the unnamed one.
-    pub station: String,
-    /// The path and query to request from that node.
-    pub path: String,
-}
-
-impl Request for ForwardQuery {
-    type Response = Vec<u8>;
-    const PERMISSION: Permission = Permission::Read;
-    const SCOPE: Scope = Scope::Site;
-}
-
-/// A command for a node of a station. The response is that node's JSON document.
-#[derive(Debug)]
-pub struct ForwardCommand {
-    /// The station's name; empty for the unnamed one.
-    pub station: String,
-    /// The path to request from that node.
-    pub path: String,
-    /// The command's JSON body.
-    pub body: Vec<u8>,
-}
-
-impl Request for ForwardCommand {
-    type Response = Vec<u8>;
-    const PERMISSION: Permission = Permission::Control;
-    const SCOPE: Scope = Scope::Site;
-}
-
-/// A request for artwork to the other nodes of a station. The response is the picture.
-#[derive(Debug)]
-pub struct ForwardArtwork {
-    /// The station's name; empty for the unnamed one.
-    pub station: String,
-    /// The path to request from those nodes.
-    pub path: String,
-}
-
-impl Request for ForwardArtwork {
-    type Response = Vec<u8>;
-    const PERMISSION: Permission = Permission::Read;
-    const SCOPE: Scope = Scope::Site;
-}
-
 /// Changes the volume of rooms as this node's station knows them, and responds once the edit is confirmed.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct ChangeVolume {
     /// Identifies the command across retries.
     pub number: u64,
@@ -191,7 +143,7 @@ pub struct ChangeVolume {
 }
 
 /// The rooms of a [`ChangeVolume`].
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub enum VolumeTarget {
     /// The room of this node.
     Own,

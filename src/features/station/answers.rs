@@ -5,7 +5,7 @@
 use super::artwork::library_song_with_artwork;
 use super::listing;
 use super::request::{
-    ArtworkAt, Dismiss, FrameRun, GetArtwork, GetFile, GetFrames, GetPlan, TrackFile,
+    ArtworkAt, Dismiss, FrameRun, GetArtwork, GetFile, GetFrames, GetPlan, ListQueue, TrackFile,
 };
 use super::view::NodeView;
 use crate::api::error::RequestError;
@@ -28,10 +28,17 @@ pub(crate) fn queue(view: &NodeView<'_>) -> Result<Queue, RequestError> {
     if node.followed_term().is_none() {
         return Err(RequestError::NoStation);
     }
-    if node.term().is_none() && !node.config().standby && !node.plan().has_whole_queue() {
+    if node.term().is_none() && !node.plan().has_whole_queue() {
         return Err(RequestError::NoQueueCopy);
     }
     Ok(listing::queue(view))
+}
+
+pub(crate) fn list(
+    view: &NodeView<'_>,
+    ListQueue(selection): &ListQueue,
+) -> Result<JsonList, RequestError> {
+    Ok(queue(view)?.to_json(selection, view.now))
 }
 
 pub(crate) fn announcements(view: &NodeView<'_>) -> Result<Vec<TrackId>, RequestError> {

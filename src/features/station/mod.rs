@@ -9,6 +9,7 @@ pub(crate) mod artwork;
 pub(crate) mod bitrate;
 pub mod commands;
 pub(crate) mod demands;
+pub(crate) mod forwarding;
 pub(crate) mod listing;
 pub(crate) mod live_source;
 pub(crate) mod loudspeaker;

@@ -3,11 +3,14 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use crate::api::access::{Permission, Scope};
 use crate::api::calls::calls;
 use crate::api::json_list::JsonList;
 use crate::api::request::{Done, Request};
 use crate::features::station::news::{Queue, Rooms};
+use crate::features::station::songs::Selection;
 use crate::sources::upload::uploads::Upload;
 use lanradio_catalog::SongId;
 use lanradio_core::station::replication::PlanRequest;
@@ -19,11 +22,14 @@ use lanradio_wire::{PlanDigest, Slot, StationId, TrackId};
 /// An Opus packet of 20 ms of stereo, with CELT's silence flag set.
 pub const SILENT_PACKET: [u8; 3] = [0xFC, 0xFF, 0xFE];
 
+/// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
+pub(crate) const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
+
 calls! {
     /// A request about this node's station.
     StationCall {
-        GetStatus, GetProgramme, GetQueue, GetAnnouncements, GetRooms, GetArtwork, GetMetrics, GetPlan, GetFrames, GetFile, GetOnAir,
-        Propose, ChangeQueue, MayUpload, MayAnnounce, AddUpload, Dismiss, Stop,
+        GetStatus, GetProgramme, GetQueue, ListQueue, GetAnnouncements, GetRooms, GetArtwork, GetMetrics, GetPlan, GetFrames,
+        GetFile, GetOnAir, Propose, ChangeQueue, MayUpload, MayAnnounce, AddUpload, Dismiss, Stop,
     }
 }
 
@@ -48,12 +54,21 @@ impl Request for GetProgramme {
     const PERMISSION: Permission = Permission::Read;
 }
 
-/// A snapshot of the queue.
+/// A snapshot of the queue. A node that lacks a part of it refuses.
 #[derive(Debug)]
 pub struct GetQueue;
 
 impl Request for GetQueue {
     type Response = Queue;
+    const PERMISSION: Permission = Permission::Read;
+}
+
+/// A part of the queue, as `GET /api/v1/queue` lists it.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ListQueue(pub Selection);
+
+impl Request for ListQueue {
+    type Response = JsonList;
     const PERMISSION: Permission = Permission::Read;
 }
 
@@ -207,7 +222,7 @@ impl Request for Propose {
 }
 
 /// Changes the queue or its playback.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct ChangeQueue {
     /// Identifies the command across retries.
     pub number: u64,

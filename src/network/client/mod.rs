@@ -44,6 +44,8 @@ pub(crate) enum ClientError {
     NoNode(String),
     /// The node does not answer: a firewall blocks it, or it has just died.
     Silent(String),
+    /// The request needs a station that is not on air.
+    OffAir(String),
     /// Any other failure. A retry would not help.
     Other(AppError),
 }
@@ -165,7 +167,9 @@ impl ClientError {
 impl From<ClientError> for AppError {
     fn from(error: ClientError) -> AppError {
         match error {
-            ClientError::NoNode(text) | ClientError::Silent(text) => AppError::Refused(text),
+            ClientError::NoNode(text) | ClientError::Silent(text) | ClientError::OffAir(text) => {
+                AppError::Refused(text)
+            }
             ClientError::Other(error) => error,
         }
     }

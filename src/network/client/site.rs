@@ -7,6 +7,7 @@ use serde::de::DeserializeOwned;
 
 use super::find::{find_nodes, find_own_nodes};
 use super::{ClientError, CommandClient, Recipient, Request, Response};
+use crate::api::code::ErrorCode;
 use crate::api::command::Command;
 use crate::api::endpoint::Endpoint;
 use crate::base::error::AppError;
@@ -133,6 +134,11 @@ impl CommandClient<'_> {
                 Err(FetchError::Refused {
                     status: 503, why, ..
                 }) => ClientError::refused(&why),
+                Err(FetchError::Refused {
+                    code: Some(ErrorCode::NothingOnAir | ErrorCode::NoStation),
+                    why,
+                    ..
+                }) => return Err(ClientError::OffAir(sanitize(&why))),
                 Err(FetchError::Refused { why, .. }) => return Err(ClientError::refused(&why)),
                 Err(error) => ClientError::Silent(sanitize(&format!(
                     "{error} (does a firewall there block TCP port {}?)",

@@ -6,8 +6,9 @@ use crate::api::calls::{AnyCall, Envelope, ServiceCall};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::features::announce::request::ClipCall;
-use crate::features::library::request::{PickCall, WithdrawalCall};
-use crate::features::site::request::{ForwardCall, SiteCall};
+use crate::features::library::request::PickCall;
+use crate::features::site::at_station::ForwardCall;
+use crate::features::site::request::{SiteCall, SpeakerCall};
 use crate::features::station::music_source::wishes;
 use crate::features::station::request::StationCall;
 use crate::features::station::rights::Rights;
@@ -41,7 +42,7 @@ impl<P: Platform> Services<P> {
             .push_back(Output::AdmitsGuests(control != Control::Key));
     }
 
-    pub(super) fn handle_pick_call(&mut self, call: PickCall) {
+    fn handle_pick_call(&mut self, call: PickCall) {
         if self.tuner.is_off() {
             return call.refuse(RequestError::RoomIsOff);
         }
@@ -67,7 +68,7 @@ impl<P: Platform> Services<P> {
             .and_then(|call| self.offer(call, |this, call| this.handle_site_call(call, caller)))
             .and_then(|call| self.offer(call, Self::handle_pick_call))
             .and_then(|call| self.offer(call, Self::handle_forward_call))
-            .and_then(|call| self.offer(call, Self::handle_withdrawal_call))
+            .and_then(|call| self.offer(call, Self::handle_speaker_call))
             .and_then(|call| self.offer(call, Self::handle_room_call))
             .and_then(|call| self.offer(call, Self::handle_clip_call))
             .and_then(|call| self.offer(call, Self::handle_timetable_call));
@@ -133,13 +134,11 @@ impl<P: Platform> Services<P> {
     }
 
     fn handle_forward_call(&mut self, call: ForwardCall) {
-        let own = (!self.tuner.is_moving()).then(|| self.transport.system.local_addr());
-        let directory = &self.transport.directory;
-        self.forwarder.handle_call(call, &self.site, directory, own);
+        self.with_forwarder(|forwarder, cx| forwarder.handle_call(call, cx));
     }
 
-    fn handle_withdrawal_call(&mut self, call: WithdrawalCall) {
-        self.handle_forward_call(call.into());
+    fn handle_speaker_call(&mut self, SpeakerCall::GetDevices(call): SpeakerCall) {
+        self.forwarder.handle_devices(call, &self.site);
     }
 
     fn handle_clip_call(&mut self, call: ClipCall) {

@@ -48,12 +48,8 @@ pub(crate) enum Purpose {
     Copy,
     /// The station's plan, or a proposal for it. These must not wait for a piece of music on a slow link.
     Plan,
-    /// A client's request for another station.
+    /// A client's request for a station. These do not wait for each other either, because any of them may be for a dead computer.
     Forward,
-    /// A client's request for another station's artwork, which must not delay commands.
-    Artwork,
-    /// A client's request that waits for another station to open an address.
-    Opening,
     /// A sound of the timetable.
     Sound,
 }

@@ -127,9 +127,7 @@ impl<P: Platform> Services<P> {
         let now = self.now();
         match purpose {
             Purpose::Copy | Purpose::Plan => self.participant.member.handle_fetched(fetched, now),
-            Purpose::Forward | Purpose::Artwork | Purpose::Opening => {
-                self.forwarder.handle_fetched(fetched)
-            }
+            Purpose::Forward => self.forwarder.handle_fetched(fetched),
             Purpose::Sound => self.timetable.handle_fetched(&fetched, now),
         }
     }
@@ -176,6 +174,7 @@ impl<P: Platform> Services<P> {
         }
         self.flush_station();
         self.follow_start();
+        self.with_forwarder(Forwarder::review);
 
         // The clock's messages carry timestamps, so they cannot wait for the rest of the timetable.
         self.with_timetable(TimetableService::handle_clock_timeout);

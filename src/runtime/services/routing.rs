@@ -7,7 +7,9 @@ use crate::features::announce::service::{self as announce, AnnounceService};
 use crate::features::backup;
 use crate::features::library::link as library;
 use crate::features::resident::service as resident;
-use crate::features::site::{forwarder, service as site_service};
+use crate::features::site::forwarder::{self, Forwarder};
+use crate::features::site::service as site_service;
+use crate::features::station::forwarding::standing;
 use crate::features::station::member::MemberOutput;
 use crate::features::station::tuner::{self, Tuner};
 use crate::features::timetable::service::{self as timetable, TimetableService};
@@ -171,6 +173,19 @@ impl<P: Platform> Services<P> {
         run(&mut self.tuner, &mut cx);
     }
 
+    pub(super) fn with_forwarder(
+        &mut self,
+        run: impl FnOnce(&mut Forwarder, &forwarder::Context<'_>),
+    ) {
+        let node = self.participant.member.engine.node();
+        let cx = forwarder::Context {
+            site: &self.site,
+            directory: &self.transport.directory,
+            standing: standing(node, self.tuner.is_moving()),
+        };
+        run(&mut self.forwarder, &cx);
+    }
+
     fn route_site(&mut self, output: site::Output) {
         let now = self.now();
         match output {
@@ -281,13 +296,7 @@ impl<P: Platform> Services<P> {
             forwarder::Output::Fetch(job) => {
                 self.outputs.push_back(Output::Fetch(Purpose::Forward, job))
             }
-            forwarder::Output::FetchOpening(job) => {
-                self.outputs.push_back(Output::Fetch(Purpose::Opening, job))
-            }
-            forwarder::Output::FetchArtwork(job) => {
-                self.outputs.push_back(Output::Fetch(Purpose::Artwork, job))
-            }
-            forwarder::Output::Enqueue(call) => self.handle_pick_call(call.into()),
+            forwarder::Output::Local(call) => self.handle_own_call(call),
             forwarder::Output::Devices(reply) => {
                 let is_fixed = self.config.site.room.get(&DEVICE).is_some();
                 self.loudspeaker.list_devices(is_fixed, reply)

@@ -82,7 +82,8 @@ impl World {
             .map(|(_, index, state)| (index.clone(), *state));
         let catalog = Arc::new(Catalog::new(all.collect(), &BTreeSet::new()));
         for id in self.running() {
-            let own = indexes.iter().filter(|(node, ..)| *node == id);
+            let parent = self.parent_of(id);
+            let own = indexes.iter().filter(|(node, ..)| *node == parent);
             let own = own.map(|(_, index, state)| (PathBuf::from(FOLDER), index.clone(), *state));
             self[id]
                 .member()

@@ -190,6 +190,9 @@ impl Interpreter {
                 playlists::contents(database, &saved, name, tags, role == Role::Staff)
             }
             _ => {
+                if let Stored::Save(_) = command {
+                    self.link.require_whole_queue().await?;
+                }
                 let saved = self.link.saved().await?;
                 let edits = playlists::edits(
                     &self.link.station.view(),

@@ -20,9 +20,10 @@ use crate::api::handle::NodeHandle;
 use crate::api::request::{Call, Request};
 use crate::api::role::GetRole;
 use crate::features::library::request::{Choice, Enqueue, When, Withdraw};
+use crate::features::site::at_station::AtStation;
 use crate::features::site::request::{ChangeVolume, EditSite, GetSaved, VolumeTarget};
 use crate::features::station::news::Watcher;
-use crate::features::station::request::ChangeQueue;
+use crate::features::station::request::{ChangeQueue, GetQueue};
 use lanradio_core::site::{Edit, Saved};
 use lanradio_core::station::queue::EntryId;
 use lanradio_sys::random;
@@ -137,6 +138,17 @@ impl Link {
         self.call(GetSaved).await
     }
 
+    /// Updates the view, and fails if it has only a part of the queue.
+    pub(super) async fn require_whole_queue(&mut self) -> Result<(), Ack> {
+        let node = self.node()?;
+        let queue = node.call(GetQueue, self.from, COMMAND_TIMEOUT);
+        if let Err(error @ RequestError::NoQueueCopy) = queue.await {
+            return Err(error.into());
+        }
+        self.catch_up();
+        Ok(())
+    }
+
     /// Carries out actions in their order, up to the first that fails.
     pub(super) async fn act(&mut self, actions: Vec<Action>) -> Result<(), Ack> {
         let are_independent = actions.iter().all(Action::is_independent);
@@ -174,9 +186,13 @@ impl Link {
             shuffle: modes.random && !keeps_order,
             ..Enqueue::new(number()?, choice)
         };
+        let request = AtStation {
+            station: None,
+            request: enqueue,
+        };
         let added = self
             .node()?
-            .call(enqueue, self.from, ENQUEUE_TIMEOUT)
+            .call(request, self.from, ENQUEUE_TIMEOUT)
             .await?;
         let ids = Vec::from_iter(added.ids.into_iter().map(TrackId::from));
         if let Some(last) = ids.last() {

@@ -130,7 +130,7 @@ fn crash_at_each_step(
                 .queue()
                 .receipt(RequestId::Command(REQUEST));
             if command.is_none() && receipt.is_some() {
-                command = Some(world.command(asker, Change::Confirm(REQUEST)));
+                command = Some(world.command(asker, Change::Confirm(Some(REQUEST))));
             }
             world.strike(&Fault::Crash(victim));
             // If the new songs' files have died with the host, the station ends soon after this.

@@ -3,16 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::api::code::ErrorCode;
-use crate::api::endpoint::set_fields;
 use crate::api::error::RequestError;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
 use crate::features::library::request::Choice;
 use crate::features::library::service::SiteLibrary;
-use crate::features::site::request::ForwardQuery;
+use crate::features::site::at_station::{AtStation, from_json};
 use crate::features::site::routes::station_name;
-use crate::features::station::request::GetQueue;
-use crate::features::station::routes::reading::QUEUE;
+use crate::features::station::request::ListQueue;
 use crate::features::station::songs::{Selection, SongState};
 use lanradio_catalog::{AlbumId, SongId, Years};
 use lanradio_core::site::{MAX_PLAYLIST_SONGS, Saved};
@@ -100,27 +98,11 @@ async fn queue_of(client: &RouteClient, station: Option<String>) -> HttpResult<Q
         around: Some(MAX_PLAYLIST_SONGS + 1),
         ..Selection::default()
     };
-    let Some(station) = station else {
-        let songs = client
-            .call(GetQueue)
-            .await?
-            .songs
-            .select(&selection)
-            .flatten();
-        let songs = songs.map(|song| Queued {
-            state: song.state,
-            library_id: song.library_id,
-        });
-        return Ok(Queue {
-            songs: songs.collect(),
-        });
+    let request = AtStation {
+        station: station.map(station_name),
+        request: ListQueue(selection),
     };
-    let request = ForwardQuery {
-        station: station_name(station),
-        path: QUEUE.with_query(&set_fields(&selection)),
-    };
-    serde_json::from_slice(&client.call(request).await?)
-        .map_err(|_| RequestError::Internal("the other computer's response cannot be read"))
+    from_json(&Vec::from_iter(client.call(request).await?.flatten()))
 }
 
 /// The current and waiting songs in the order in which they play, and how many of them are not in the library.

@@ -440,7 +440,7 @@ impl Station {
 }
 
 /// The address of the API of a station's leader, if that is another node of the site and can be reached.
-pub(super) fn leader_api(station: &str, site: &Site, directory: &Directory) -> Option<SocketAddr> {
+fn leader_api(station: &str, site: &Site, directory: &Directory) -> Option<SocketAddr> {
     let leader = directory.get_by_name(station)?.leader();
     let node = site.neighbours().find(|node| node.addr == leader)?;
     let port = node.presence.http_port;

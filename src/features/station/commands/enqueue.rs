@@ -10,7 +10,7 @@ use crate::features::station::participant::Place;
 use crate::features::station::routes::commands::Undo;
 use crate::features::station::routes::remote::QUEUE_AT;
 use crate::features::station::songs::Selection;
-use crate::network::client::CommandClient;
+use crate::network::client::{ClientError, CommandClient};
 use lanradio_sys::terminal::sanitize;
 
 /// Adds music to the command's station, and reports what was added.
@@ -41,7 +41,7 @@ pub(crate) fn find(
         None => body.when = Some(When::Now),
         Some(Place::Next) => body.when = Some(When::Next),
         Some(Place::End) => body.when = Some(When::End),
-        Some(Place::At(number)) => body.before = song_at(client, number),
+        Some(Place::At(number)) => body.before = song_at(client, number)?,
     }
     run(client, &body)
 }
@@ -64,16 +64,17 @@ pub(crate) fn undo(client: &mut CommandClient<'_>) -> Result<(), AppError> {
 }
 
 /// The id of the song with this number in `lanradio queue`; `None` if the queue is shorter, or nothing is on air.
-fn song_at(client: &mut CommandClient<'_>, number: usize) -> Option<String> {
+fn song_at(client: &mut CommandClient<'_>, number: usize) -> Result<Option<String>, AppError> {
     let selection = Selection {
         offset: number.saturating_sub(1),
         limit: Some(1),
         ..Selection::default()
     };
-    let queue = client
-        .call(QUEUE_AT.station(client.station()), &selection)
-        .ok()?;
-    queue.songs.first().map(|song| song.id.to_string())
+    let queue = match client.ask_site(QUEUE_AT.station(client.station()), &selection) {
+        Err(ClientError::OffAir(_)) => return Ok(None),
+        response => response.map_err(with_library_advice)?.parse()?,
+    };
+    Ok(queue.songs.first().map(|song| song.id.to_string()))
 }
 
 fn report(client: &mut CommandClient<'_>, verb: &str, added: &Added) {

@@ -23,6 +23,7 @@ impl Member {
             StationCall::GetStatus(call) => call.respond(|GetStatus { limit }| status(view, limit)),
             StationCall::GetProgramme(call) => call.respond(|_| Ok(answers::programme(view))),
             StationCall::GetQueue(call) => call.respond(|_| answers::queue(view)),
+            StationCall::ListQueue(call) => call.respond(|request| answers::list(view, &request)),
             StationCall::GetAnnouncements(call) => call.respond(|_| answers::announcements(view)),
             StationCall::GetRooms(call) => call.respond(|_| Ok(answers::rooms(view))),
             StationCall::GetArtwork(call) => {

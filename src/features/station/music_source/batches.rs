@@ -40,6 +40,8 @@ pub(super) enum Origin {
 pub(super) struct Batches(Vec<Batch>);
 
 struct Batch {
+    /// The [request](Intent::request) that it carries out.
+    request: Option<u64>,
     rest: VecDeque<Addition>,
     /// The songs that have been proposed, and have yet to appear in the queue.
     part: Vec<EntryId>,
@@ -47,8 +49,10 @@ struct Batch {
 
 impl Batches {
     pub(super) fn push(&mut self, songs: impl IntoIterator<Item = Addition>) {
+        let rest = VecDeque::from_iter(songs);
         self.0.push(Batch {
-            rest: songs.into_iter().collect(),
+            request: rest.front().and_then(|song| song.intent.request),
+            rest,
             part: Vec::new(),
         });
     }
@@ -64,6 +68,11 @@ impl Batches {
             .iter()
             .map(|batch| batch.rest.len() + batch.part.len());
         lengths.sum()
+    }
+
+    /// Whether some songs of this request have yet to appear in the queue.
+    pub(super) fn is_adding(&self, request: u64) -> bool {
+        self.0.iter().any(|batch| batch.request == Some(request))
     }
 
     /// Whether some songs have yet to be handed to the node.

@@ -7,7 +7,7 @@
 //! * `folders`: keeps a loop in step with its folders
 //! * `requests`: accepts users' requests to add `choices` of songs or `streams`, or to undo an edit; `wishes`: the rules for guests
 //! * `opening`: opens a request's address before the queue changes
-//! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it shows them
+//! * `batches`: adds the songs of those requests to the queue; `pending`: answers the requests once it has all of them
 //! * `review`: adopts picks whose owner has gone, and keeps songs as the library has them
 //! * `scheduling`: decides which song is encoded next, and how fast
 //! * `encoded`: stores the encoders' packets in the library
@@ -162,7 +162,7 @@ impl MusicSource {
         self.follow_folders(member);
         self.accept_requests(member, now);
         self.batches.advance(member, self.encoding);
-        self.pending.advance(member, now);
+        self.pending.advance(member, &self.batches, now);
         self.follow_awaited(member, now);
         self.uploads.advance(member, now);
         member.drop_truncated();

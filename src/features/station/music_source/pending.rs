@@ -1,7 +1,10 @@
 //! Requests that have been accepted, until the queue shows their effect and they are answered.
+//!
+//! A request's first song starts while the rest is still being added. The answer waits for both.
 
 use std::time::Duration;
 
+use super::batches::Batches;
 use super::wishes::{Wish, current_song, is_on_air};
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
@@ -29,6 +32,21 @@ pub(super) struct Pending {
 pub(super) struct Accepted {
     pub(super) result: Enqueued,
     pub(super) step: Step,
+    pub(super) transfer: Transfer,
+}
+
+/// How far the songs of a request have come on their way into the replicated queue.
+#[derive(Clone, Copy)]
+pub(super) enum Transfer {
+    Adding {
+        /// The request, as its songs name it.
+        request: u64,
+        /// Its number, if it replaces the queue.
+        replacement: Option<u64>,
+    },
+    /// The leader answers the command with this number once an heir has them too.
+    Confirming(u64),
+    Done,
 }
 
 /// What remains to be done once the first song appears in the queue.
@@ -43,10 +61,8 @@ pub(super) enum Step {
     AwaitPlay(u64),
     /// There are no new songs. Wait until this one has left the queue.
     AwaitRemoval(EntryId),
-    /// Wait until the request with this number has replaced the queue.
+    /// Wait until the request with this number has replaced the queue, and then for the first song.
     AwaitReplacement(u64),
-    /// Wait for the command with this number, which confirms that the replacement would survive the leader, and then for the first song.
-    AwaitConfirmation(u64),
     /// Wait for the undo with this number. If somebody else has just taken back the same edit, that result counts.
     AwaitUndo {
         command: u64,
@@ -58,7 +74,9 @@ struct Waiting {
     /// `None` once it is answered.
     reply: Option<Reply<Enqueued>>,
     result: Enqueued,
-    step: Step,
+    /// `None` once it is over.
+    step: Option<Step>,
+    transfer: Transfer,
     since: Instant,
     /// Why its only song cannot be played.
     failure: Option<String>,
@@ -71,8 +89,13 @@ struct Waiting {
 }
 
 impl Accepted {
+    /// A request that has no list to add.
     pub(super) fn new(result: Enqueued, step: Step) -> Accepted {
-        Accepted { result, step }
+        Accepted {
+            result,
+            step,
+            transfer: Transfer::Done,
+        }
     }
 }
 
@@ -91,7 +114,8 @@ impl Pending {
             plays_on: false,
             reply,
             result: accepted.result,
-            step: accepted.step,
+            step: Some(accepted.step),
+            transfer: accepted.transfer,
             since: now,
             failure: None,
             interrupted: None,
@@ -110,7 +134,7 @@ impl Pending {
     pub(super) fn may_fail(&self) -> bool {
         self.waiting
             .iter()
-            .any(|waiting| matches!(waiting.step, Step::Play(_) | Step::AwaitPlay(_)))
+            .any(|waiting| matches!(waiting.step, Some(Step::Play(_) | Step::AwaitPlay(_))))
     }
 
     /// Records that a song cannot be played, for the reason `why`.
@@ -125,10 +149,10 @@ impl Pending {
     }
 
     /// Answers the requests whose songs have appeared in the queue.
-    pub(super) fn advance(&mut self, member: &mut Member, now: Instant) {
+    pub(super) fn advance(&mut self, member: &mut Member, batches: &Batches, now: Instant) {
         self.waiting.retain_mut(|waiting| {
             let waited = now.since(waiting.since);
-            let progress = waiting.take_step(member, now);
+            let progress = waiting.advance(member, batches, now);
             let continues =
                 !matches!(progress, Ok(Progress::Done) | Err(_)) && waited < QUEUE_TIMEOUT;
             let answer = match progress {
@@ -159,19 +183,75 @@ enum Progress {
 }
 
 impl Waiting {
+    fn advance(
+        &mut self,
+        member: &mut Member,
+        batches: &Batches,
+        now: Instant,
+    ) -> Result<Progress, RequestError> {
+        let progress = self.take_step(member, now)?;
+        if let Progress::Done = progress {
+            self.step = None;
+            self.chosen = None;
+        }
+        self.follow_transfer(member, batches, now)?;
+        Ok(match self.transfer {
+            Transfer::Done => progress,
+            _ => Progress::Waiting,
+        })
+    }
+
+    /// Asks the leader for a confirmation once the queue has all songs, and takes its answer.
+    fn follow_transfer(
+        &mut self,
+        member: &mut Member,
+        batches: &Batches,
+        now: Instant,
+    ) -> Result<(), RequestError> {
+        let node = member.engine.node();
+        match self.transfer {
+            Transfer::Adding {
+                request,
+                replacement,
+            } if !batches.is_adding(request) => {
+                let queue = node.plan().queue();
+                let has_replaced = |number| queue.receipt(RequestId::Command(number)).is_some();
+                if self.step.is_none() && !is_on_air(node) {
+                    self.transfer = Transfer::Done;
+                } else if is_on_air(node) && replacement.is_none_or(has_replaced) {
+                    let command = member.command_number();
+                    let confirm = Change::Confirm(replacement);
+                    if member.engine.handle_command(command, confirm, now) {
+                        self.transfer = Transfer::Confirming(command);
+                    }
+                }
+            }
+            Transfer::Confirming(command) => match node.outcome(command) {
+                None if is_on_air(node) => {}
+                Some(Err(refusal)) => return Err(refusal.into()),
+                _ => self.transfer = Transfer::Done,
+            },
+            Transfer::Adding { .. } | Transfer::Done => {}
+        }
+        Ok(())
+    }
+
     fn take_step(&mut self, member: &mut Member, now: Instant) -> Result<Progress, RequestError> {
         if let Some(why) = self.failure.take() {
             self.resume_interrupted(member, now);
             return Err(RequestError::Invalid(why));
         }
         self.replace_failed(member);
-        if let Step::AwaitUndo { command, edit } = self.step {
+        let Some(step) = self.step else {
+            return Ok(Progress::Done);
+        };
+        if let Step::AwaitUndo { command, edit } = step {
             return self.await_undo(command, edit, member.engine.node());
         }
         let engine = &mut member.engine;
         let queue = engine.node().plan().queue();
         let Some(&first) = self.result.ids.first() else {
-            return Ok(match self.step {
+            return Ok(match step {
                 Step::AwaitRemoval(song) if queue.get(song).is_some() => Progress::Waiting,
                 _ => Progress::Done,
             });
@@ -190,26 +270,11 @@ impl Waiting {
             .plan()
             .is_to_come(chosen, engine.node().play_position());
         let is_shown = |command| queue.receipt(RequestId::Command(command)).is_some();
-        Ok(match self.step {
+        Ok(match step {
             Step::Answer | Step::AwaitRemoval(_) | Step::AwaitUndo { .. } => Progress::Done,
-            Step::AwaitReplacement(request) => {
-                if is_shown(request) {
-                    let command = member.command_number();
-                    if member
-                        .engine
-                        .handle_command(command, Change::Confirm(request), now)
-                    {
-                        self.step = Step::AwaitConfirmation(command);
-                    }
-                }
-                Progress::Waiting
-            }
-            Step::AwaitConfirmation(command) => match engine.node().outcome(command) {
-                None if is_on_air(engine.node()) => Progress::Waiting,
-                Some(Err(refusal)) => return Err(refusal.into()),
-                _ if queue.state().outgoing.is_some() => Progress::Opening,
-                _ => opening(chosen, engine.node().plan()),
-            },
+            Step::AwaitReplacement(request) if !is_shown(request) => Progress::Waiting,
+            Step::AwaitReplacement(_) if queue.state().outgoing.is_some() => Progress::Opening,
+            Step::AwaitReplacement(_) => opening(chosen, engine.node().plan()),
             Step::CheckWish(wish) => {
                 if let Err(error) = wish.check(engine.node()) {
                     engine.withdraw_song(first);
@@ -233,7 +298,7 @@ impl Waiting {
                 });
                 self.interrupted = self.interrupted.or(current);
                 if engine.handle_command(command, Change::Play(chosen.into()), now) {
-                    self.step = Step::AwaitPlay(command);
+                    self.step = Some(Step::AwaitPlay(command));
                 }
                 Progress::Waiting
             }
@@ -317,7 +382,7 @@ impl Waiting {
             && let Some(next) = self.result.ids.iter().find(|song| !has_failed(song))
         {
             self.chosen = Some(*next);
-            self.step = Step::Play(member.command_number());
+            self.step = Some(Step::Play(member.command_number()));
         }
     }
 

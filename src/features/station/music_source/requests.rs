@@ -7,7 +7,7 @@ use super::MusicSource;
 use super::batches::{Origin, label_of};
 use super::choices::{additions, first_place, origins_of, stream_of};
 use super::opening::Opening;
-use super::pending::{Accepted, Step};
+use super::pending::{Accepted, Step, Transfer};
 use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air, wish_id};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
@@ -307,6 +307,11 @@ impl MusicSource {
             if enqueue.interrupts() {
                 self.requests.cancel_opening();
             }
+        } else {
+            // A repetition adds what is still missing, as far as that fits.
+            let known = ids.iter().take_while(|id| node.plan().queue().knows(**id));
+            ids.truncate(known.count() + node.plan().room());
+            skipped += origins.len() - ids.len();
         }
         let turn = if enqueue.repeat && when != When::Wish {
             Turn::Looped
@@ -327,7 +332,14 @@ impl MusicSource {
             turn,
             intent,
         ));
-        Ok(Accepted::new(Enqueued::of(ids, skipped, &label), step))
+        Ok(Accepted {
+            result: Enqueued::of(ids, skipped, &label),
+            step,
+            transfer: Transfer::Adding {
+                request: seeds.ids,
+                replacement: (when == When::Replace).then_some(enqueue.number),
+            },
+        })
     }
 
     /// How many more songs fit in the queue once `cleared` songs have left it. Fails if none do.

@@ -146,7 +146,7 @@ pub(super) fn current_song(node: &Node) -> Option<EntryId> {
 }
 
 /// Whether the node takes part in a station that has not ended.
-pub(super) fn is_on_air(node: &Node) -> bool {
+pub(crate) fn is_on_air(node: &Node) -> bool {
     node.followed_term().is_some() && !matches!(node.state(), Some(State::Over(_)))
 }
 

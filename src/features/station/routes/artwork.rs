@@ -5,25 +5,51 @@ use axum::http::HeaderMap;
 use axum::routing::get;
 use axum::{Extension, Router};
 
+use crate::api::access::Permission;
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::error::RequestError;
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::HttpResult;
+use crate::api::request::Request;
 #[cfg(test)]
 use crate::api::schema::LongId;
 use crate::features::library::routes::artwork::{self, ArtworkQuery};
 use crate::features::library::service::SiteLibrary;
 use crate::features::library::service::artwork::{Loaded, load_forwarded};
 use crate::features::library::service::thumbnails::Size;
+use crate::features::site::at_station::{AtStation, Forwardable};
 use crate::features::site::report::now_playing::ARTWORK_AT;
-use crate::features::site::request::ForwardArtwork;
 use crate::features::site::routes::station_name;
 use crate::features::station::artwork::artwork_path;
 use crate::features::station::request::{ArtworkAt, GetArtwork};
 use crate::features::station::songs::track_id;
+use lanradio_media::picture::MAX_PICTURE_BYTES;
 use lanradio_wire::TrackId;
+
+/// The picture of a song, from another node of its station. Only the leader and its standbys hold the pictures.
+#[derive(Debug)]
+struct FetchArtwork(TrackId, Option<Size>);
+
+impl Request for FetchArtwork {
+    type Response = Vec<u8>;
+    const PERMISSION: Permission = Permission::Read;
+}
+
+impl Forwardable for FetchArtwork {
+    const MAX_BYTES: usize = MAX_PICTURE_BYTES;
+
+    fn to_http(&self) -> (String, Option<Vec<u8>>) {
+        let mut path = artwork_path(self.0);
+        path.extend(self.1.map(|size| format!("?{}", size.to_parameter())));
+        (path, None)
+    }
+
+    fn parse(picture: Vec<u8>) -> Result<Vec<u8>, RequestError> {
+        Ok(picture)
+    }
+}
 
 pub(super) fn routes() -> Router {
     Router::new()
@@ -78,11 +104,9 @@ async fn artwork_at(
     if let Ok(found) = client.call(GetArtwork(song)).await {
         return respond(found, &library, query.size, &request).await;
     }
-    let mut path = artwork_path(song);
-    path.extend(query.size.map(|size| format!("?{}", size.to_parameter())));
-    let forward = ForwardArtwork {
-        station: station_name(station),
-        path,
+    let forward = AtStation {
+        station: Some(station_name(station)),
+        request: FetchArtwork(song, query.size),
     };
     let picture = load_forwarded(client.call_for_transfer(forward)).await?;
     let picture = picture.ok_or(RequestError::NoArtwork(song))?;

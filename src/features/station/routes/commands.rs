@@ -2,23 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::remote::at_station;
+use crate::api::calls::AnyCall;
 use crate::api::command::{Command, Context, Group, Ignored, commands};
 use crate::api::error::invalid;
 use crate::api::http::arguments::fields_of;
 use crate::api::http::response::HttpResult;
-use crate::api::request::Done;
+use crate::api::request::{Call, Done};
 use crate::api::volume::VolumeFields;
 use crate::features::library::request::{self, Added};
+use crate::features::site::at_station::{AtStation, Forwardable};
 use crate::features::site::request::{ChangeVolume, VolumeTarget};
 use crate::features::station::news::RepeatName;
-use crate::features::station::request::ChangeQueue;
+use crate::features::station::request::{ChangeQueue, MAX_SEEK_MS};
 use crate::features::station::songs::track_id;
 use lanradio_wire::TrackId;
 use lanradio_wire::command::{Change, Repeat};
 use lanradio_wire::ids::FRAME_MICROS;
-
-/// The furthest seek: a year, as on the command line and in MPD. Nodes drop commands that go far beyond it.
-const MAX_SEEK_MS: u64 = 366 * 24 * 3_600_000;
 
 /// Another command's value does no harm, unless it could be meant for this one. A `room` or a `song` would narrow the command.
 const PLAYBACK: Group = Group {
@@ -325,13 +325,9 @@ impl Command for Undo {
     async fn handle(self, cx: Context<request::Undo>) -> HttpResult<Added> {
         let edit = self.edit.map(|id| u64::from_str_radix(&id, 16)).transpose();
         let edit = edit.map_err(|_| invalid("edit must be the id of an earlier command"))?;
-        Ok(cx
-            .send(request::Undo {
-                number: cx.number,
-                edit,
-            })
-            .await?
-            .into())
+        let number = cx.number;
+        let request = at_station(&cx, request::Undo { number, edit });
+        Ok(cx.client.call(request).await?.into())
     }
 }
 
@@ -364,12 +360,12 @@ impl Command for SetVolume {
             (true, None) => VolumeTarget::Station,
             (true, Some(_)) => return Err(invalid("volume takes either room or all, not both")),
         };
-        cx.send(ChangeVolume {
+        let request = ChangeVolume {
             number,
             rooms,
             change,
-        })
-        .await
+        };
+        send(&cx, request).await
     }
 
     fn fields() -> Vec<&'static str> {
@@ -379,9 +375,24 @@ impl Command for SetVolume {
 
 async fn change(cx: Context<ChangeQueue>, change: Change) -> HttpResult<Done> {
     let number = cx.number;
-    let done = cx.send(ChangeQueue { number, change }).await?;
+    let done = send(&cx, ChangeQueue { number, change }).await?;
     Ok(match change {
         Change::Remove(_) | Change::Clear => Done::undoable(number),
         _ => done,
     })
+}
+
+/// Sends a command that any node of its station can carry out.
+async fn send<R: Forwardable>(cx: &Context<R>, request: R) -> HttpResult<R::Response>
+where
+    AnyCall: From<Call<R>>,
+{
+    match cx.station {
+        Some(_) => {
+            cx.client
+                .call::<AtStation<R>>(at_station(cx, request))
+                .await
+        }
+        None => cx.send(request).await,
+    }
 }

@@ -1,12 +1,12 @@
 //! The command that plays from the library, or from the internet.
 
+use super::remote::at_station;
 use crate::api::code::ErrorCode;
 use crate::api::command::{Command, Context, Group, commands};
 use crate::api::endpoint::Timeout;
 use crate::api::error::RequestError;
 use crate::api::http::response::HttpResult;
-use crate::features::library::request::{Added, Choice, Enqueue, EnqueueAt, EnqueueBody, When};
-use crate::features::site::routes::station_name;
+use crate::features::library::request::{Added, Choice, Enqueue, EnqueueBody, Enqueued, When};
 use crate::features::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
 
@@ -31,11 +31,14 @@ impl Command for EnqueueBody {
         let opens_address = enqueue.opens_address();
         let change = (enqueue.when == When::Replace).then(|| cx.number.into());
         match add(&cx, enqueue).await {
-            Err(RequestError::Timeout) if opens_address => Err(RequestError::new(
-                ErrorCode::Timeout,
-                "this address is slow to answer; the music plays on, and changes only if it answers within half a minute",
-            )),
-            result => result.map(|mut added| {
+            Err(error) if error.code() == ErrorCode::Timeout && opens_address => {
+                Err(RequestError::new(
+                    ErrorCode::Timeout,
+                    "this address is slow to answer; the music plays on, and changes only if it answers within half a minute",
+                ))
+            }
+            result => result.map(|songs| {
+                let mut added = Added::from(songs);
                 added.change = change;
                 added
             }),
@@ -43,12 +46,14 @@ impl Command for EnqueueBody {
     }
 }
 
-/// Adds music at the station that the path names, or else at this node's.
-async fn add(cx: &Context<Enqueue>, enqueue: Enqueue) -> HttpResult<Added> {
-    let Some(station) = cx.station.clone().map(station_name) else {
-        return Ok(cx.send(enqueue).await?.into());
-    };
-    cx.client.call(EnqueueAt { station, enqueue }).await
+/// Adds music at the station that the path names, or else at this node's. The node limits the wait for a list, which may be long.
+async fn add(cx: &Context<Enqueue>, enqueue: Enqueue) -> HttpResult<Enqueued> {
+    let request = at_station(cx, enqueue);
+    if request.request.is_from_library() {
+        cx.client.call_for_transfer(request).await
+    } else {
+        cx.client.call(request).await
+    }
 }
 
 fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
@@ -108,6 +113,7 @@ fn to_request(given: EnqueueBody, number: u64) -> HttpResult<Enqueue> {
 mod tests {
     use super::*;
     use crate::api::http::body::command_number;
+    use crate::features::site::at_station::Forwardable;
     use lanradio_catalog::{AlbumId, SongId};
 
     fn parse(body: &[u8]) -> Result<Enqueue, String> {
@@ -141,25 +147,16 @@ mod tests {
                     guest: Some(3),
                     ..Enqueue::new(u64::MAX, choice.clone())
                 };
-                assert_eq!(parse(enqueue.to_json().to_string().as_bytes()), Ok(enqueue));
+                let body = enqueue.to_http().1.unwrap();
+                assert_eq!(serde_json::from_slice(&body).ok(), Some(enqueue));
             }
         }
     }
 
     #[test]
-    fn new_fields_are_forwarded_only_if_they_are_used() {
-        let plain = Enqueue {
-            when: When::Replace,
-            ..Enqueue::new(1, Choice::Folder(String::new()))
-        };
-        let body = serde_json::json!({ "id": "1", "folder": "", "when": "replace" });
-        assert_eq!(plain.to_json(), body);
-        let enqueue = Enqueue {
-            start_at: Some(SongId(7)),
-            keep_wishes: true,
-            ..plain
-        };
-        assert_eq!(parse(enqueue.to_json().to_string().as_bytes()), Ok(enqueue));
+    fn wishes_are_kept_only_by_a_replacement() {
+        let replaced = parse(br#"{"find":"a","when":"replace","keep_wishes":true}"#).unwrap();
+        assert!(replaced.keep_wishes);
         let appended = parse(br#"{"find":"a","keep_wishes":true}"#).unwrap();
         assert!(!appended.keep_wishes);
     }

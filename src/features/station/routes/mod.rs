@@ -12,6 +12,7 @@ mod withdraw;
 
 use axum::Router;
 
+use super::forwarding;
 use crate::api::command::{Route, router};
 #[cfg(test)]
 use crate::api::description::Description;
@@ -20,6 +21,7 @@ use crate::api::description::Description;
 pub(crate) fn routes() -> Router {
     router(all_commands())
         .merge(artwork::routes())
+        .merge(forwarding::routes())
         .merge(listening::routes())
         .merge(reading::routes())
         .merge(remote::routes())
@@ -41,10 +43,7 @@ pub(crate) fn describe(api: &mut Description) {
 
 /// Each command has two routes: one for this node's station, and one for any station.
 fn all_commands() -> Vec<Route> {
-    let playback = commands::table();
-    let forwarded = playback.iter().map(remote::forwarded).collect();
-    // Guests may send these, so their own handlers decide what reaches the other station.
-    let picks = [enqueue::table(), withdraw::table()].concat();
-    let picks_elsewhere = picks.iter().map(Route::at_any_station).collect();
-    [playback, forwarded, picks, picks_elsewhere].concat()
+    let own = [commands::table(), enqueue::table(), withdraw::table()].concat();
+    let elsewhere = own.iter().map(Route::at_any_station).collect();
+    [own, elsewhere].concat()
 }

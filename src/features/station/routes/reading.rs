@@ -19,10 +19,12 @@ use crate::api::http::body::{self, Unread};
 use crate::api::http::client::RouteClient;
 use crate::api::http::response::json;
 use crate::api::http::response::{BLOCKS, HttpResult, content, long_json};
+use crate::features::site::at_station::AtStation;
 use crate::features::site::request::GetSite;
 use crate::features::station::news::{Queue, Rooms};
 use crate::features::station::request::{
-    Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, Propose, Stop,
+    Dismiss, GetMetrics, GetPlan, GetProgramme, GetQueue, GetRooms, GetStatus, ListQueue, Propose,
+    Stop,
 };
 use crate::features::station::songs::Selection;
 use crate::reporting::monitor::metrics;
@@ -123,10 +125,16 @@ async fn programme(client: RouteClient) -> HttpResult {
     Ok(long_json(client.call(GetProgramme).await?).await)
 }
 
-/// `GET /api/v1/queue`.
+/// `GET /api/v1/queue`. A node that lacks a part of the queue asks its leader.
 async fn queue(client: RouteClient, Query(selection): Query<Selection>) -> HttpResult {
-    let queue = client.call(GetQueue).await?;
-    Ok(long_json(queue.to_json(&selection, queue.at)).await)
+    let list = match client.call(GetQueue).await {
+        Err(RequestError::NoQueueCopy) => {
+            let (station, request) = (None, ListQueue(selection));
+            client.call(AtStation { station, request }).await?
+        }
+        queue => queue.map(|queue| queue.to_json(&selection, queue.at))?,
+    };
+    Ok(long_json(list).await)
 }
 
 /// `GET /api/v1/rooms`.

@@ -1,18 +1,19 @@
 //! The routes that reach any station through this node.
 
 use axum::Router;
-use axum::extract::{Path, RawQuery};
+use axum::extract::{Path, Query};
 use axum::routing::get;
 
-use crate::api::command::{Received, Route};
+use crate::api::command::Context;
 #[cfg(test)]
 use crate::api::description::Description;
 use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::api::http::client::RouteClient;
-use crate::api::http::response::{HttpResult, JSON, content};
-use crate::features::site::request::{ForwardCommand, ForwardQuery};
+use crate::api::http::response::{HttpResult, long_json};
+use crate::features::site::at_station::AtStation;
 use crate::features::site::routes::station_name;
 use crate::features::station::news::Queue;
+use crate::features::station::request::ListQueue;
 use crate::features::station::songs::Selection;
 
 /// The queue of any station.
@@ -35,28 +36,17 @@ pub(super) fn describe(api: &mut Description) {
 async fn queue(
     client: RouteClient,
     Path(station): Path<String>,
-    RawQuery(query): RawQuery,
+    Query(selection): Query<Selection>,
 ) -> HttpResult {
-    let request = ForwardQuery {
-        station: station_name(station),
-        path: format!("/api/v1/queue?{}", query.unwrap_or_default()),
+    let request = AtStation {
+        station: Some(station_name(station)),
+        request: ListQueue(selection),
     };
-    Ok(content(JSON, client.call(request).await?))
+    Ok(long_json(client.call(request).await?).await)
 }
 
-/// The route that passes a command on to a node of the station that the path names. That node trusts this one as a member.
-pub(super) fn forwarded(command: &Route) -> Route {
-    let path = command.path.clone();
-    command
-        .at_any_station()
-        .handled_by(move |received| forward(path.clone(), received))
-}
-
-async fn forward(path: String, received: Received) -> HttpResult {
-    let request = ForwardCommand {
-        station: station_name(received.station.unwrap_or_default()),
-        path,
-        body: received.body,
-    };
-    Ok(content(JSON, received.client.call(request).await?))
+/// A command's request for the station that its path names, or else for this node's.
+pub(super) fn at_station<R>(cx: &Context<R>, request: R) -> AtStation<R> {
+    let station = cx.station.clone().map(station_name);
+    AtStation { station, request }
 }

@@ -1,17 +1,17 @@
 //! The command with which a guest takes a wish back.
 
+use super::remote::at_station;
 use crate::api::command::{Command, Context, Group, commands};
 use crate::api::error::RequestError;
 use crate::api::http::response::HttpResult;
 use crate::api::request::Done;
-use crate::features::library::request::{WITHDRAW_PATH, Withdraw, WithdrawAt, WithdrawBody};
-use crate::features::site::routes::station_name;
+use crate::features::library::request::{Withdraw, WithdrawBody};
 use crate::features::station::songs::track_id;
 use lanradio_core::station::queue::EntryId;
 
 commands! {
     Group::ORDINARY;
-    WITHDRAW_PATH => WithdrawBody,
+    "/api/v1/withdraw" => WithdrawBody,
 }
 
 impl Command for WithdrawBody {
@@ -19,12 +19,7 @@ impl Command for WithdrawBody {
     type Response = Done;
 
     async fn handle(self, cx: Context<Withdraw>) -> HttpResult<Done> {
-        let withdraw = to_request(&self)?;
-        let Some(station) = cx.station.clone().map(station_name) else {
-            return cx.send(withdraw).await;
-        };
-        cx.client.call(WithdrawAt { station, withdraw }).await?;
-        Ok(Done::PLAIN)
+        cx.client.call(at_station(&cx, to_request(&self)?)).await
     }
 }
 
@@ -49,12 +44,13 @@ mod tests {
     }
 
     #[test]
-    fn forwarded_withdrawal_arrives_unchanged_and_needs_a_song() {
+    fn withdrawal_needs_a_song() {
         let withdraw = Withdraw {
             song: EntryId([9; 16]),
             guest: Some(3),
         };
-        assert_eq!(parse(&withdraw.to_json().to_string()), Ok(withdraw));
+        let body = format!(r#"{{"song":"{}","guest":3}}"#, withdraw.song);
+        assert_eq!(parse(&body), Ok(withdraw));
         for body in ["{}", r#"{"song":"9"}"#] {
             let why = parse(body).unwrap_err().to_string();
             assert!(why.contains("needs a wish"), "{why}");

@@ -292,13 +292,14 @@ impl TimetableService {
         match &rule.action {
             Action::Play { .. } => match trials::try_music(rule, number, &self.music, cx.site) {
                 Ok(mut request) => {
-                    request.enqueue.keep_wishes = keep_wishes;
-                    let hours = self.states.hours(&request.station, cx.site);
+                    request.request.keep_wishes = keep_wishes;
+                    let station = request.station.as_deref().unwrap_or_default();
+                    let hours = self.states.hours(station, cx.site);
                     if hours
                         .and_then(|hours| hours.open)
                         .is_some_and(|(open, _)| open == id)
                     {
-                        let (key, value) = Source::restart_field(number, &request.station);
+                        let (key, value) = Source::restart_field(number, station);
                         // This fails only if the document is full, and the music plays all the same.
                         let _ = cx.site.write(vec![(key, Some(value))]);
                     }

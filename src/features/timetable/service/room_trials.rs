@@ -7,7 +7,7 @@ use super::context::{Output, Outputs};
 use super::states::POLLS_EVERY;
 use crate::api::error::RequestError;
 use crate::api::request::{PendingResponse, Reply};
-use crate::features::library::request::Added;
+use crate::features::library::request::Enqueued;
 use crate::features::site::edits::NO_TICKET;
 use crate::features::timetable::request::Trial;
 use lanradio_core::site::{Edit, Site, SpeakerView, View};
@@ -26,7 +26,7 @@ pub(super) struct RoomTrials {
 
 struct Waiting {
     rule: Rule,
-    response: PendingResponse<Added>,
+    response: PendingResponse<Enqueued>,
     reply: Reply<Trial>,
 }
 
@@ -37,9 +37,9 @@ impl RoomTrials {
         rule: &Rule,
         reply: Reply<Trial>,
         site: &Site,
-    ) -> Option<Reply<Added>> {
+    ) -> Option<Reply<Enqueued>> {
         if rule.rooms.is_empty() {
-            return Some(reply.map(Trial::Music));
+            return Some(reply.map(|songs: Enqueued| Trial::Music(songs.into())));
         }
         if speakers_of(rule, &site.view()).next().is_none() {
             let why = "none of this rule's rooms is running and can be moved; see lanradio rooms";
@@ -79,9 +79,9 @@ impl RoomTrials {
                     continue;
                 }
             };
-            let result = started.and_then(|added| {
+            let result = started.and_then(|songs| {
                 lend_rooms(&trial.rule, table, time, site, now)?;
-                Ok(Trial::Music(added))
+                Ok(Trial::Music(songs.into()))
             });
             outputs.push_back(Output::Respond(trial.reply.prepare(result)));
         }

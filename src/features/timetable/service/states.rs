@@ -3,21 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::Value;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::context::{Config, Context, Output, Outputs};
 use super::music::{Music, Name};
-use crate::api::command::Routed;
-use crate::api::endpoint::with_id;
 use crate::api::error::{ErrorClass, RequestError};
 use crate::api::request::{Call, PendingResponse, Reply};
+use crate::features::site::at_station::AtStation;
 use crate::features::site::edits::NO_TICKET;
-use crate::features::site::request::ForwardCommand;
 use crate::features::site::sleep;
 use crate::features::station::participant::symptoms::is_unplayable;
 use crate::features::station::request::ChangeQueue;
-use crate::features::station::routes::commands::Pause;
 use crate::reporting::notice::{Notice, TimetableNotice};
 use lanradio_core::site::{Edit, Site};
 use lanradio_core::station::Node;
@@ -31,7 +27,6 @@ use lanradio_timetable::states::{
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::command::Change;
 use lanradio_wire::control::{EndReason, State};
-use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 
 /// How often answers are polled, because a host answers from its own thread, which does not wake this one.
@@ -246,7 +241,7 @@ impl States {
                 let name = Name { text: music, kind };
                 let failure = match library.replacement(&station, &name, shuffle, number, &saved) {
                     Ok(mut request) if !waits || MusicKind::is_radio(kind, &name.text, &saved) => {
-                        request.enqueue.fade = true;
+                        request.request.fade = true;
                         let doubt = library.doubt_about(&name).map(Notice::Warning);
                         outputs.extend(doubt.map(Output::from));
                         let reply = self.await_station(station, false, now).map(drop);
@@ -290,25 +285,15 @@ impl States {
 
     /// The request that pauses a station, with or without a `fade`.
     fn pause(&mut self, station: String, number: u64, fade: bool, cx: &Context<'_>) -> Output {
-        let reply = self.await_station(station.clone(), true, cx.now());
-        let own = cx.site.presence().station.as_deref();
-        if own.is_some_and(|own| is_same_name(own, &station)) && is_on_air(cx.node) {
-            let request = ChangeQueue {
-                number,
-                change: if fade { Change::FadeOut } else { Change::Pause },
-            };
-            let reply = reply.map(drop);
-            Output::Request(Call { request, reply }.into())
-        } else {
-            let body = Value::from(with_id(&Pause { fade }, number));
-            let request = ForwardCommand {
-                station,
-                path: Pause::PATH.into(),
-                body: body.to_string().into_bytes(),
-            };
-            let reply = reply.map(drop);
-            Output::Request(Call { request, reply }.into())
-        }
+        let reply = self
+            .await_station(station.clone(), true, cx.now())
+            .map(drop);
+        let change = if fade { Change::FadeOut } else { Change::Pause };
+        let request = AtStation {
+            station: Some(station),
+            request: ChangeQueue { number, change },
+        };
+        Output::Request(Call { request, reply }.into())
     }
 
     /// Returns the reply for a request to `station`. Its result will reach the state machine.

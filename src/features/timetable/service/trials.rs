@@ -11,7 +11,8 @@ use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
 use crate::features::announce::outgoing::sanitized;
-use crate::features::library::request::EnqueueAt;
+use crate::features::library::request::Enqueue;
+use crate::features::site::at_station::AtStation;
 use crate::features::site::edits::NO_TICKET;
 use crate::features::site::request::TestSound;
 use crate::features::timetable::request::Trial;
@@ -145,7 +146,7 @@ pub(super) fn try_music(
     number: u64,
     music: &Music,
     site: &mut Site,
-) -> Result<EnqueueAt, RequestError> {
+) -> Result<AtStation<Enqueue>, RequestError> {
     let name = Name::of(rule).ok_or(RequestError::Internal("this rule plays no music"))?;
     let station = &*rule.music_station().unwrap_or_default();
     let shuffle = matches!(rule.action, Action::Play { shuffle: true, .. });

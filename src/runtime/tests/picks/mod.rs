@@ -5,6 +5,7 @@ mod addresses;
 mod adoption;
 mod albums;
 mod folders;
+mod forwarding;
 mod replace;
 mod stopped;
 mod undo;
@@ -51,6 +52,11 @@ fn offer_many(world: &mut World, node: Id, count: usize) -> Vec<String> {
     }
     world.offer(node, &files);
     files
+}
+
+/// The number of entries in a node's copy of the queue.
+fn queued(world: &mut World, node: Id) -> usize {
+    world[node].member().engine.node().plan().queue().len()
 }
 
 fn everything(number: u64) -> Enqueue {
@@ -416,8 +422,10 @@ fn a_long_list_keeps_its_order_and_no_item_per_song() {
 fn clear_also_ends_a_list_that_is_still_being_added() {
     let (mut world, hall, bar, _) = on_air(60, &flags());
     offer_many(&mut world, hall, 5_000);
-    world.enqueue(bar, everything(1)).unwrap();
+    let answer = world.submit(bar, everything(1));
+    world.until("the first songs", |world| queued(world, hall) > 3);
     world.change(hall, Change::Clear);
+    world.wait_response(answer).unwrap();
     world.run(3.0);
     assert_eq!(world.titles(hall), ["a*"]);
 }

@@ -7,7 +7,8 @@ use super::{SONGS, is_playing, on_air, save_radio};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
-use crate::features::library::request::{Enqueue, Enqueued, When, Withdraw, WithdrawAt};
+use crate::features::library::request::{Enqueue, Enqueued, When, Withdraw};
+use crate::features::site::at_station::AtStation;
 use crate::features::station::request::MayUpload;
 use lanradio_core::site::{Edit, GuestMode};
 use lanradio_wire::command::{Change, Repeat};
@@ -220,9 +221,9 @@ fn guest_withdraws_only_an_own_waiting_wish_through_any_node() {
             guest: Some(u128::from_be_bytes(song.0) as u32),
         }
     });
-    let at_station = |withdraw| WithdrawAt {
-        station: String::new(),
-        withdraw,
+    let at_station = |request| AtStation {
+        station: Some(String::new()),
+        request,
     };
 
     // The other phone has copied the tag from the wish's id.

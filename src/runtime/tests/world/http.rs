@@ -25,8 +25,8 @@ pub(super) type Response = Pin<Box<dyn Future<Output = (u16, Vec<u8>)>>>;
 
 /// The requests in flight.
 pub(super) struct Http {
-    /// The requests of each client and purpose, which run one after the other.
-    lanes: BTreeMap<(Id, Purpose), VecDeque<Exchange>>,
+    /// The requests of each client and purpose, which run one after the other. A forwarded request has a lane of its own, by its key.
+    lanes: BTreeMap<(Id, Purpose, Option<u64>), VecDeque<Exchange>>,
     /// The bytes in the bodies of the responses that each server has sent.
     response_bytes: BTreeMap<SocketAddr, u64>,
     /// The routes set timers, which never fire because nothing drives this runtime.
@@ -69,8 +69,9 @@ impl Http {
     }
 
     pub(super) fn submit(&mut self, client: Id, purpose: Purpose, job: Job) {
+        let own_lane = (purpose == Purpose::Forward).then_some(job.key);
         self.lanes
-            .entry((client, purpose))
+            .entry((client, purpose, own_lane))
             .or_default()
             .push_back(Exchange {
                 job,
@@ -87,7 +88,7 @@ impl Http {
             return;
         }
         let _context = self.runtime.enter();
-        self.lanes.retain(|(client, purpose), lane| {
+        self.lanes.retain(|(client, purpose, _), lane| {
             while let Some(fetched) = lane
                 .front_mut()
                 .and_then(|first| first.poll(*client, hosts, links, now))

@@ -301,7 +301,15 @@ impl World {
         let (document, identity) = (site.document().clone(), site.presence().identity);
         self[host].services().inherit(&document, identity);
         self.station_hosts.as_mut()?.insert(key, host);
+        self.share_library();
         Some(host)
+    }
+
+    /// The node that has started this host, and whose folders it shares. Any other node is its own parent.
+    pub(super) fn parent_of(&self, id: Id) -> Id {
+        let mut hosts = self.station_hosts.iter().flatten();
+        let found = hosts.find(|(_, host)| **host == id);
+        found.map_or(id, |((parent, _), _)| *parent)
     }
 
     /// Lets nodes start hosts from now on. Otherwise such requests are refused.

@@ -31,6 +31,7 @@ const UNDESCRIBED: &[(&str, &str)] = &[
     ("get", "/page/{digest}/{*name}"),
     ("get", "/plan/{digest}"),
     ("post", "/queue"),
+    ("post", "/station/{request}"),
     ("get", "/library/manifest"),
     ("get", "/library/volumes/{id}"),
     ("get", "/library/former"),

@@ -190,6 +190,12 @@ impl Plan {
         }
     }
 
+    /// Makes [`Plan::publish`] give the plan a new name in any case. An heir that confirms it has the whole queue as it is now, including
+    /// the entries that the digest leaves out.
+    pub fn expire_name(&mut self) {
+        self.published = None;
+    }
+
     /// Injects a bug: names the plan by its version alone. The simulator uses this to show that its invariants catch it.
     #[cfg(debug_assertions)]
     pub fn name_by_version(&mut self) {

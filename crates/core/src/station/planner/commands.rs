@@ -156,8 +156,11 @@ impl Planning<'_> {
             Change::Remove(id) => self.delete(self.song(id)?.id, number),
             Change::Undo { target, in_library } => self.undo(target, in_library, number)?,
             Change::Confirm(request) => {
-                let receipt = self.plan.queue().receipt(RequestId::Command(request));
-                receipt.unwrap_or(Err(Refusal::NoAnswer))?;
+                self.plan.expire_name();
+                if let Some(request) = request {
+                    let receipt = self.plan.queue().receipt(RequestId::Command(request));
+                    receipt.unwrap_or(Err(Refusal::NoAnswer))?;
+                }
             }
             Change::Buffer(ms) => self.resend_unheard(Duration::from_millis(ms.into())),
             Change::Unicast => {}

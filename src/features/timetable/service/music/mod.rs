@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::api::error::{ErrorClass, RequestError};
-use crate::features::library::request::{Enqueue, EnqueueAt, When};
+use crate::features::library::request::{Enqueue, When};
 use crate::features::library::service::SiteLibrary;
+use crate::features::site::at_station::AtStation;
 use crate::features::timetable::problems;
 use crate::reporting::monitor::problem::Condition;
 use lanradio_core::site::{Saved, Site};
@@ -205,7 +206,7 @@ impl Music {
         shuffle: bool,
         number: u64,
         saved: &Saved,
-    ) -> Result<EnqueueAt, RequestError> {
+    ) -> Result<AtStation<Enqueue>, RequestError> {
         let catalog = self.library.catalog();
         let meaning = Meaning::of(name, &catalog, saved)?;
         // The scan may have yet to reach what is meant, and no problem would be listed once it has.
@@ -218,9 +219,9 @@ impl Music {
             repeat: true,
             ..Enqueue::new(number, meaning.into_playable()?)
         };
-        Ok(EnqueueAt {
-            station: station.into(),
-            enqueue,
+        Ok(AtStation {
+            station: Some(station.into()),
+            request: enqueue,
         })
     }
 
