@@ -183,10 +183,7 @@ impl Node {
                     assert!(settings.speaker.volume.percent <= MAX_VOLUME);
                     assert!(!settings.name.contains(char::is_control));
                 }
-                Output::Done(..)
-                | Output::Unstored(_)
-                | Output::Overruled(_)
-                | Output::GivenUp(..) => {}
+                Output::Done(..) | Output::Unstored(_) | Output::GivenUp(..) => {}
             }
         }
         let rooms = self.site.view().rooms;

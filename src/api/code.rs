@@ -54,7 +54,7 @@ codes! {
     431 => [HeadersTooLarge],
     500 => [Internal],
     503 => [Unavailable, Busy, Timeout, NoLibrary, NoTimetable],
-    507 => [DiskFull],
+    507 => [DiskFull, NotStored],
 }
 
 impl ErrorCode {

@@ -101,6 +101,10 @@ pub enum RequestError {
         "the song to start at is not part of this music; list its songs again, or leave out start_at"
     )]
     NotInChoice,
+    #[error(
+        "the change is in force but not stored, because every disk has failed, and a power cut would undo it; see the list of problems"
+    )]
+    NotStored,
     /// The request can never succeed.
     #[error("{0}")]
     Invalid(String),
@@ -214,6 +218,7 @@ impl RequestError {
             Self::AlreadyWished => ErrorCode::AlreadyWished,
             Self::WishNotWaiting => ErrorCode::SongNotQueued,
             Self::NotInChoice => ErrorCode::NotFound,
+            Self::NotStored => ErrorCode::NotStored,
             Self::Invalid(_) => ErrorCode::InvalidRequest,
             Self::Other { code, .. } => *code,
             Self::TooManyRequests | Self::TooManyCommands => ErrorCode::Busy,
@@ -287,6 +292,8 @@ fn code_of_site_edit(refusal: &site::Refusal) -> ErrorCode {
         | Refusal::NoOtherSite
         | Refusal::LoginWithoutPassphrase => ErrorCode::Conflict,
         Refusal::Invalid(_) => ErrorCode::InvalidRequest,
+        Refusal::DiskFull(_) => ErrorCode::DiskFull,
+        Refusal::DiskBroken(_) | Refusal::NoDisk => ErrorCode::Unavailable,
         Refusal::Busy => ErrorCode::Busy,
     }
 }

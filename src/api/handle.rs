@@ -20,6 +20,8 @@ use lanradio_wire::keys::Keyring;
 
 /// The most pending requests. This exceeds the number of clients that the servers admit.
 const MAX_REQUESTS: usize = 256;
+/// How long servers and clients wait for an edit that a slow disk is storing. The node answers sooner, once every disk has failed or hung.
+pub(crate) const STORING_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A handle for sending requests to the node's thread.
 #[derive(Clone, Debug)]
@@ -139,7 +141,8 @@ impl NodeHandle {
             .ok_or(RequestError::Forbidden(NOT_LOCAL))
     }
 
-    /// Sends a request of the client at `from` to the node, and waits up to `timeout` for the response.
+    /// Sends a request of the client at `from` to the node, and waits up to `timeout` for the response, or longer if that may take a
+    /// disk.
     ///
     /// # Errors
     /// If the node refuses the request, is too busy to take it, or does not respond in time.
@@ -166,6 +169,11 @@ impl NodeHandle {
             return Err(RequestError::TooManyRequests);
         }
         self.waker.wake();
+        let timeout = if R::MAY_AWAIT_DISK {
+            timeout.max(STORING_TIMEOUT)
+        } else {
+            timeout
+        };
         match tokio::time::timeout(timeout, response).await {
             Ok(Ok(result)) => result,
             _ => Err(RequestError::Timeout),

@@ -22,6 +22,8 @@ pub trait Request: fmt::Debug + Send + 'static {
     const SCOPE: Scope = Scope::Station;
     /// Whether its commands take the fields of a [`Guard`](lanradio_core::site::Guard).
     const IS_GUARDED: bool = false;
+    /// Whether its response may wait until a disk has stored an edit of the site.
+    const MAY_AWAIT_DISK: bool = false;
 }
 
 /// A request that waits for its response.

@@ -6,7 +6,7 @@ use lanradio_sys::system::files::{make_private_folder, state_folder};
 
 /// Creates the state folder `state` if it is missing, and closes it to other users. It blocks.
 pub(crate) fn prepare(state: &Path) {
-    // A disk that is read-only or has no modes must still be usable. A write that fails reports its own cause.
+    // A disk that is read-only or has no modes must still be usable. The probe of the disk reports a folder that has stayed open.
     if let Err(error) = make_private_folder(state) {
         tracing::debug!(%error, "cannot make the state folder private");
     }

@@ -21,6 +21,8 @@ import { choose, state, update } from './store.js';
 export const PROBE_MS = 2000;
 /** How long any other request may take. A command takes up to 6 s during a takeover. */
 const TIMEOUT_MS = 10000;
+/** How long a node that is still there may take to store an edit on a slow disk. */
+const STORING_MS = 120000;
 /** The lowest rate that counts as progress, as on the node: 2 kB/s. */
 const MIN_BYTES_PER_MS = 2;
 /** The pause between two probes of a node. */
@@ -159,6 +161,7 @@ function stallTimer(timeoutMs, uploadMs = 0) {
 
 /**
  * Makes a request to the API and returns its JSON. If the node does not answer, it tries twice more, each time after finding a node.
+ * If that is the same node, a command gets the time that a slow disk needs.
  * @template {JsonRoute} R
  * @param {ApiRequest<R>} request
  * @returns {Promise<ResponseOf<R>>}
@@ -166,13 +169,17 @@ function stallTimer(timeoutMs, uploadMs = 0) {
 export async function call(request) {
   const writes = request.method === 'POST' ? 1 : 0;
   openWrites += writes;
+  let timeoutMs = TIMEOUT_MS;
   try {
     for (let attempt = 0; attempt < 3; attempt++) {
+      const asked = current;
       try {
-        return await (await fetchOnce(move ? withOwnStation(request) : request)).json();
+        return await (await fetchOnce(move ? withOwnStation(request) : request, { timeoutMs })).json();
       } catch (error) {
         if (error instanceof Refusal) throw error;
         await Promise.race([findNode(), sleep(TIMEOUT_MS / 2)]);
+        const isStoring = writes && !search && current === asked && /** @type {Error} */ (error).name === 'TimeoutError';
+        timeoutMs = isStoring ? STORING_MS : TIMEOUT_MS;
       }
     }
   } finally {

@@ -63,6 +63,24 @@ test('failover', async context => {
     location.protocol = 'http:';
   });
 
+  await context.test('an edit that times out at a node which is still there gets the time that a slow disk needs', async () => {
+    const quick = globalThis.fetch;
+    globalThis.fetch = async (url, options) => {
+      const response = await quick(url, options);
+      if (!options?.body) return response;
+      return new Promise((resolve, reject) => {
+        setTimeout(() => resolve(response), 40000);
+        options.signal?.addEventListener('abort', () => reject(options.signal?.reason));
+      });
+    };
+    const response = command(post('site/undo', {}));
+    await pass(60);
+    assert.deepEqual(await response, {});
+    const [first, ...repeated] = sent.splice(0);
+    assert.deepEqual(repeated, [first]);
+    globalThis.fetch = quick;
+  });
+
   await context.test('a command is repeated under its id, for the station that it was meant for', async () => {
     delete nodes[HOME];
     const response = command(toStation(post('pause')));

@@ -92,7 +92,12 @@ fn judge_list(survey: &Survey, probe: &Probe, media_port: u16, findings: &mut Fi
     for problem in &survey.report.problems {
         let Problem { text, remedy, .. } = problem;
         let check = match problem.code {
-            Code::DiskFull | Code::DiskReadOnly | Code::DiskFailing | Code::StateInMemory => "disk",
+            Code::DiskFull
+            | Code::DiskReadOnly
+            | Code::DiskFailing
+            | Code::NotStored
+            | Code::StateNotPrivate
+            | Code::StateInMemory => "disk",
             Code::NoConnection => "firewall",
             code if code.is_of_timetable() => "timetable",
             _ => "site",

@@ -7,7 +7,7 @@ use std::time::UNIX_EPOCH;
 
 use super::folder::{Folder, Format, StorageError};
 use lanradio_sys::shares;
-use lanradio_sys::system::files::{free_bytes, never_waiting};
+use lanradio_sys::system::files::{free_bytes, is_open_to_others, never_waiting};
 
 /// A disk with less free space than this counts as full, because the next rewrite of a file may not fit.
 const FULL_BELOW_BYTES: u64 = 256 << 10;
@@ -43,6 +43,8 @@ pub(crate) trait Disk {
     fn is_in_memory(&self) -> bool {
         false
     }
+    /// Whether other users can read the files, because the state directory could not be closed to them.
+    fn is_exposed(&self) -> bool;
     /// The error that reports a file as damaged.
     fn damaged(&self, name: &str) -> StorageError;
 }
@@ -149,6 +151,11 @@ impl Disk for Folder {
 
     fn is_in_memory(&self) -> bool {
         self.path("").is_ok_and(|path| shares::is_in_memory(&path))
+    }
+
+    fn is_exposed(&self) -> bool {
+        self.state_folder()
+            .is_ok_and(|state| is_open_to_others(&state))
     }
 
     fn damaged(&self, name: &str) -> StorageError {

@@ -116,6 +116,12 @@ impl Folder {
         Ok(self.path.as_ref().ok_or(StorageError::NoFolder)?.join(name))
     }
 
+    /// The state directory, in which this folder lies.
+    pub(super) fn state_folder(&self) -> Result<PathBuf, StorageError> {
+        let own = self.path("")?;
+        Ok(own.ancestors().nth(2).unwrap_or(&own).into())
+    }
+
     /// The contents of a file after its first line; `None` if there is no such file. One longer than `limit_bytes` counts as damaged.
     pub(crate) fn read(
         &self,
@@ -178,8 +184,7 @@ impl Folder {
 
     /// Writes a file for the user to the state directory's folder of backups, and returns its path.
     pub(crate) fn keep_backup(&self, name: &str, contents: &[u8]) -> Result<PathBuf, StorageError> {
-        let own = self.path("")?;
-        let folder = own.ancestors().nth(2).unwrap_or(&own).join(BACKUPS);
+        let folder = self.state_folder()?.join(BACKUPS);
         let path = folder.join(name);
         self.making_room(name, || atomic_file::replace_private(&path, contents))
             .and_then(|()| sync_folder(&folder))
@@ -309,6 +314,21 @@ pub(crate) mod tests {
         let forbidden = failure("write", "site".as_ref(), ErrorKind::PermissionDenied.into());
         for error in [forbidden, StorageError::NoFolder] {
             assert_eq!(error.cause(), Some(Cause::CannotStore));
+        }
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn folder_is_exposed_while_others_can_enter_the_state_directory() {
+        use crate::base::storage::Disk;
+        use std::os::unix::fs::PermissionsExt;
+        let state = Scratch::new("folder-exposed");
+        let folder = Folder::at(state.0.join("resident/1"), None);
+        assert!(!folder.is_exposed());
+        folder.replace("site", FORMAT, b"login").unwrap();
+        for (mode, is_exposed) in [(0o755, true), (0o750, true), (0o700, false)] {
+            fs::set_permissions(&state.0, PermissionsExt::from_mode(mode)).unwrap();
+            assert_eq!(folder.is_exposed(), is_exposed, "{mode:o}");
         }
     }
 

@@ -67,6 +67,7 @@ struct Warnings {
     /// The latest error that keeps the disk from storing things, and its time.
     failure: Option<(Cause, Instant)>,
     is_in_memory: bool,
+    is_exposed: bool,
 }
 
 impl Storage {
@@ -126,6 +127,11 @@ impl Storage {
     /// Whether the files are only in memory, as under an overlay file system.
     pub(crate) fn is_in_memory(&self) -> bool {
         self.warnings.borrow().is_in_memory
+    }
+
+    /// Whether other users can read the files.
+    pub(crate) fn is_exposed(&self) -> bool {
+        self.warnings.borrow().is_exposed
     }
 
     /// The next warning for the user. There is one for a failing disk, one for damaged files and one for newer files.
@@ -200,7 +206,11 @@ impl<T: Send + 'static> DiskQueue<T> {
 
     /// Whether the running job has taken far too long.
     pub(crate) fn hangs(&self, now: Instant) -> bool {
-        self.pending > 0 && now.since(self.busy_since) >= HANGS_AFTER
+        self.has_run_for(HANGS_AFTER, now)
+    }
+
+    fn has_run_for(&self, duration: Duration, now: Instant) -> bool {
+        self.pending > 0 && now.since(self.busy_since) >= duration
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::disk::Disk;
 use super::folder::{Format, StorageError};
 use super::identity::Identity;
-use super::{DiskQueue, Storage};
+use super::{DiskQueue, HANGS_AFTER, Storage};
 use crate::base::debug::{Flaw, has_flaw};
 use lanradio_core::site::{Contents, MAX_JOURNAL_BYTES, Site, Write};
 use lanradio_sys::thread::ThreadError;
@@ -28,6 +28,10 @@ const FORMAT_3: Format = Format {
 const DISK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the disk is probed. An idle site writes nothing, so a disk that has turned read-only would be noticed only at the next edit.
 const PROBE_EVERY: Duration = Duration::from_secs(15);
+/// The interval while the probe fails, so that edits are accepted soon after somebody has freed some space.
+const PROBE_FAILING_EVERY: Duration = Duration::from_secs(1);
+/// A write counts as failed after this long. It may sync several times, so it gets longer than a job that only counts as hung.
+const WRITE_FAILS_AFTER: Duration = Duration::from_secs(30);
 
 /// The backup of a site that the node has given up.
 #[derive(Clone)]
@@ -48,9 +52,10 @@ pub(crate) struct SiteFile {
     backed_up: Option<PathBuf>,
     /// The identity on the disk; `None` until the disk has been read.
     stored: Option<Option<Identity>>,
-    /// A read or write of the document is in the disk queue.
-    is_busy: bool,
+    /// How long the read or write of the document may take, while one is in the disk queue.
+    time_limit: Option<Duration>,
     probe_at: Instant,
+    has_probe_failed: bool,
 }
 
 /// The result of a job. It contains the errors, so that the caller knows which job has failed.
@@ -63,7 +68,9 @@ enum Done {
     /// The paths of the backups that were written with the document.
     Written(Result<Vec<PathBuf>, StorageError>),
     Probed {
+        result: Result<(), StorageError>,
         is_in_memory: bool,
+        is_exposed: bool,
     },
     IdentityWritten,
 }
@@ -82,14 +89,15 @@ impl SiteFile {
             backups: Vec::new(),
             backed_up: None,
             stored: None,
-            is_busy: false,
+            time_limit: None,
             probe_at: now,
+            has_probe_failed: false,
         })
     }
 
     /// Reads the files into `site`.
     pub(crate) fn read(&mut self, site: &mut Site, now: Instant) {
-        self.is_busy = self.disk_queue.submit(now, |disk| {
+        let is_queued = self.disk_queue.submit(now, |disk| {
             let (mut contents, trouble) = read(disk);
             if !has_flaw(Flaw::RestoredAlarmIsLive) {
                 mark_restored(&mut contents.document);
@@ -100,6 +108,7 @@ impl SiteFile {
                 trouble,
             ))
         });
+        self.time_limit = is_queued.then_some(HANGS_AFTER);
         self.take_results(site, now, DISK_TIMEOUT);
     }
 
@@ -127,10 +136,11 @@ impl SiteFile {
             }
             Ok(paths)
         };
-        self.is_busy = self
+        let is_queued = self
             .disk_queue
             .submit(now, move |disk| Ok(Done::Written(job(disk))));
-        if !self.is_busy {
+        self.time_limit = is_queued.then_some(WRITE_FAILS_AFTER);
+        if !is_queued {
             site.handle_written(false, now);
         }
     }
@@ -138,21 +148,23 @@ impl SiteFile {
     /// Passes the results of finished jobs to `site`, probes the disk, and stores the speaker's id if it has changed.
     pub(crate) fn poll(&mut self, site: &mut Site, now: Instant) {
         self.take_results(site, now, Duration::ZERO);
-        if self.is_busy && self.disk_queue.hangs(now) {
-            site.handle_disk_hang();
+        match self.time_limit {
+            Some(limit) if self.disk_queue.has_run_for(limit, now) => site.handle_disk_hang(),
+            // The site judges its disk only by its own writes.
+            None if self.disk_queue.hangs(now) => site.renew_file(now),
+            _ => {}
         }
-        let Some(identity) = &mut self.identity else {
-            return;
-        };
         if now >= self.probe_at && self.disk_queue.is_idle() {
             self.probe_at = now + PROBE_EVERY;
             self.disk_queue.submit(now, |disk| {
-                disk.probe(FILE)?;
-                let is_in_memory = disk.is_in_memory();
-                Ok(Done::Probed { is_in_memory })
+                Ok(Done::Probed {
+                    result: disk.probe(FILE),
+                    is_in_memory: disk.is_in_memory(),
+                    is_exposed: disk.is_exposed(),
+                })
             });
         }
-        let Some(stored) = &mut self.stored else {
+        let (Some(identity), Some(stored)) = (&mut self.identity, &mut self.stored) else {
             return;
         };
         if let Some(speaker) = site.presence().speaker {
@@ -171,6 +183,15 @@ impl SiteFile {
         self.take_results(site, now, DISK_TIMEOUT);
     }
 
+    fn handle_probe(&mut self, has_failed: bool, site: &mut Site, now: Instant) {
+        if std::mem::replace(&mut self.has_probe_failed, has_failed) != has_failed {
+            site.renew_file(now);
+        }
+        if has_failed {
+            self.probe_at = now + PROBE_FAILING_EVERY;
+        }
+    }
+
     fn take_results(&mut self, site: &mut Site, now: Instant, timeout: Duration) {
         while let Some(result) = self.disk_queue.wait(now, timeout) {
             let errors = match result {
@@ -184,22 +205,31 @@ impl SiteFile {
                         }
                     }
                     self.stored = Some(stored);
-                    self.is_busy = false;
+                    self.time_limit = None;
                     site.handle_read(&contents);
                     [identity.err(), trouble]
                 }
                 Ok(Done::Written(result)) => {
-                    self.is_busy = false;
+                    self.time_limit = None;
                     site.handle_written(result.is_ok(), now);
+                    if result.is_err() {
+                        self.probe_at = now;
+                    }
                     if let Ok(paths) = &result {
                         self.backups.drain(..paths.len());
                         self.backed_up = paths.last().cloned().or(self.backed_up.take());
                     }
                     [result.err(), None]
                 }
-                Ok(Done::Probed { is_in_memory }) => {
+                Ok(Done::Probed {
+                    result,
+                    is_in_memory,
+                    is_exposed,
+                }) => {
                     self.storage.warnings.borrow_mut().is_in_memory = is_in_memory;
-                    continue;
+                    self.storage.warnings.borrow_mut().is_exposed = is_exposed;
+                    self.handle_probe(result.is_err(), site, now);
+                    [result.err(), None]
                 }
                 Ok(Done::IdentityWritten) | Err(_) => continue,
             };

@@ -178,6 +178,16 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
             "restart that computer, and replace its SD card if this happens again",
         ),
         Cause::DiskFailing => of_disk(Code::DiskFailing, "is failing", "check or replace it"),
+        Cause::ChangeNotStored => Condition::new(
+            Code::NotStored,
+            "a change is in force but not stored, because every disk has failed, and a power cut would undo it",
+            "make a backup, then mend one of the disks, or switch on another resident computer",
+        ),
+        Cause::StateNotPrivate => of_computer(
+            Code::StateNotPrivate,
+            format!("other users of {name} can read its state directory, which holds the site's keys and logins"),
+            "make lanradio's user the owner of that folder, or put it on a disk that has permissions",
+        ),
         Cause::StateInMemory => of_computer(
             Code::StateInMemory,
             format!("{name} keeps its settings and songs only in memory, so a restart loses the changes"),

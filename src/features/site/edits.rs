@@ -41,14 +41,13 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
         }
     }
 
-    /// The result for a repeated request; `None` if the number is new. It is an error to repeat an edit that is still waiting.
-    pub(crate) fn repeated(&self, number: u64) -> Option<Result<(E, Confirmation), RequestError>> {
+    /// The result for a repeated request; `None` unless an edit with this number has been confirmed.
+    pub(crate) fn repeated(&self, number: u64) -> Option<(E, Confirmation)> {
         let known = self.recent.iter().find(|known| known.number == number)?;
-        let confirmation = known.confirmation.ok_or(RequestError::TooManyCommands);
-        Some(confirmation.map(|confirmation| (known.effect.clone(), confirmation)))
+        Some((known.effect.clone(), known.confirmation?))
     }
 
-    /// Applies an edit to `site`, or passes its refusal to the client.
+    /// Applies an edit to `site`, or passes its refusal to the client. A request that repeats a waiting one takes its place.
     pub(crate) fn apply(
         &mut self,
         site: &mut Site,
@@ -57,6 +56,9 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
         reply: Reply<R>,
         now: Instant,
     ) {
+        if let Some(waiting) = self.waiting_reply(request.number) {
+            return std::mem::replace(waiting, reply).refuse(RequestError::TooManyCommands);
+        }
         let ticket = self.next_ticket;
         self.next_ticket += 1;
         let guard = Guard {
@@ -88,14 +90,15 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
         reply: Reply<R>,
         now: Instant,
     ) {
-        if Change::of_command(site.document(), number).is_none() {
+        let is_waiting = self.waiting_reply(number).is_some();
+        if !is_waiting && Change::of_command(site.document(), number).is_none() {
             return reply.refuse(error);
         }
         let nothing = EditSite::new(number, Edit::Write(Vec::new()));
         self.apply(site, nothing, effect, reply, now);
     }
 
-    /// Passes an error to the client of an edit that the site has taken back, if the ticket is one of these. It may then try again.
+    /// Passes an error to the client of an edit that no disk has taken, if the ticket is one of these. If it asks again, the site decides anew.
     pub(crate) fn refuse(&mut self, ticket: u64, error: &RequestError) {
         self.recent.retain(|known| known.ticket != ticket);
         if let Some((_, reply)) = self.waiting.remove(&ticket) {
@@ -113,5 +116,10 @@ impl<E: Clone, R: Send + 'static> Edits<E, R> {
             known.confirmation = Some(confirmation);
         }
         self.waiting.remove(&ticket)
+    }
+
+    fn waiting_reply(&mut self, number: u64) -> Option<&mut Reply<R>> {
+        let known = self.recent.iter().find(|known| known.number == number)?;
+        self.waiting.get_mut(&known.ticket).map(|(_, reply)| reply)
     }
 }

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use crate::api::code::ErrorCode;
-use crate::api::error::RequestError;
 use crate::base::storage::Storage;
 use crate::base::storage::identity::Identity;
 use crate::base::storage::site_file::{Backup, SiteFile};
@@ -97,45 +95,22 @@ impl Keeper {
         }
     }
 
-    /// The symptom of a node that has lately given up its site.
-    pub(crate) fn symptom(&self, now: Instant) -> Option<Symptom> {
-        let (name, at) = self.backup.as_ref()?;
-        (now.since(*at) < BACKUP_LISTED_FOR).then(|| Symptom::about(Cause::SiteGivenUp, name))
-    }
-
-    /// The refusal of an edit that no disk has taken.
-    pub(crate) fn refusal(&self, site: &Site, now: Instant) -> RequestError {
-        let own = self
-            .storage
-            .as_ref()
-            .and_then(|storage| storage.failure(now));
-        let own = own.map(|cause| (cause, &site.presence().name));
-        let others = site
-            .faults(now)
-            .map(|one| (one.fault.cause, &one.node.name));
-        let reason = own.into_iter().chain(others).find_map(|(cause, name)| {
-            let (code, state, remedy) = match cause {
-                Cause::DiskFull => (ErrorCode::DiskFull, "is full", "free some space on it"),
-                Cause::DiskReadOnly => (
-                    ErrorCode::Unavailable,
-                    "is read-only",
-                    "restart that computer",
-                ),
-                Cause::DiskFailing => (ErrorCode::Unavailable, "is failing", "check or replace it"),
-                Cause::CannotStore => (
-                    ErrorCode::Unavailable,
-                    "cannot be written",
-                    "see that computer's log",
-                ),
-                _ => return None,
-            };
-            Some((code, format!("the disk of {name} {state}; {remedy}")))
-        });
-        let (code, why) = reason.unwrap_or((
-            ErrorCode::Unavailable,
-            "no disk has answered in time; check that a resident computer is running, and try again".into(),
-        ));
-        RequestError::new(code, format!("nothing was changed, because {why}"))
+    /// What is wrong with the stored site.
+    pub(crate) fn symptoms(&self, site: &Site, now: Instant) -> impl Iterator<Item = Symptom> {
+        let backup = self.backup.as_ref();
+        let given_up = backup
+            .filter(|(_, at)| now.since(*at) < BACKUP_LISTED_FOR)
+            .map(|(name, _)| Symptom::about(Cause::SiteGivenUp, name));
+        let is_exposed = self.storage.as_ref().is_some_and(Storage::is_exposed);
+        let causes = [
+            site.has_unstored_change().then_some(Cause::ChangeNotStored),
+            is_exposed.then_some(Cause::StateNotPrivate),
+        ];
+        causes
+            .into_iter()
+            .flatten()
+            .map(Symptom::from)
+            .chain(given_up)
     }
 }
 

@@ -67,6 +67,7 @@ impl Request for EditSite {
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
     const IS_GUARDED: bool = true;
+    const MAY_AWAIT_DISK: bool = true;
 }
 
 impl EditSite {
@@ -94,6 +95,7 @@ impl Request for UndoChange {
     type Response = Undone;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+    const MAY_AWAIT_DISK: bool = true;
 }
 
 /// The response to an undo. Its own `change` takes the undo back.

@@ -117,7 +117,7 @@ impl SiteService {
             }
             SiteCall::UndoChange(Call { request, reply }) => {
                 if let Some(result) = self.edits.repeated(request.number) {
-                    return reply.send(result.map(undone));
+                    return reply.send(Ok(undone(result)));
                 }
                 let undone = Change::undone_by(site.document(), request.number);
                 match Change::find(site.document(), undone.or(request.change)) {
@@ -148,7 +148,7 @@ impl SiteService {
     ) {
         let reply = reply.map(|response: Undone| response.done);
         if let Some(result) = self.edits.repeated(request.number) {
-            return reply.send(result.map(undone));
+            return reply.send(Ok(undone(result)));
         }
         match check_against_timetable(&mut request, site) {
             Ok(()) => self.edits.apply(site, request, String::new(), reply, now),

@@ -65,6 +65,7 @@ impl Request for EditTimetable {
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
     const IS_GUARDED: bool = true;
+    const MAY_AWAIT_DISK: bool = true;
 }
 
 /// Checks the music of rules as adding them would. The response is the warnings.
@@ -202,6 +203,7 @@ impl Request for AddSound {
     type Response = AddedSound;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+    const MAY_AWAIT_DISK: bool = true;
 }
 
 /// The response to [`AddSound`].
@@ -246,4 +248,5 @@ impl Request for RestoreSounds {
     type Response = Vec<String>;
     const PERMISSION: Permission = Permission::Control;
     const SCOPE: Scope = Scope::Site;
+    const MAY_AWAIT_DISK: bool = true;
 }

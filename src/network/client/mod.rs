@@ -16,6 +16,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::api::endpoint::{Endpoint, Form, Timeout, set_fields, with_id};
+use crate::api::handle::STORING_TIMEOUT;
 use crate::api::json_list::MAX_LIST_BYTES;
 use crate::base::console::Console;
 use crate::base::error::AppError;
@@ -56,6 +57,8 @@ struct Request {
     target: String,
     body: Option<Vec<u8>>,
     timeout: Timeout,
+    /// It has an id, by which a node carries it out only once.
+    is_command: bool,
 }
 
 /// The kind of node that a request goes to.
@@ -63,6 +66,8 @@ struct Request {
 enum Recipient {
     Leader,
     AnyNode,
+    /// A running node that has not answered this command in the usual time.
+    Storing,
 }
 
 impl<'a> CommandClient<'a> {
@@ -203,6 +208,7 @@ impl Request {
             target,
             body,
             timeout: endpoint.timeout,
+            is_command: matches!(endpoint.form, Form::Command),
         })
     }
 }
@@ -210,6 +216,7 @@ impl Request {
 /// How long each request of a command may make no progress.
 fn duration(timeout: Timeout, recipient: Recipient) -> Duration {
     match (timeout, recipient) {
+        (_, Recipient::Storing) => STORING_TIMEOUT,
         (Timeout::Optional, _) => Duration::from_millis(500),
         // A command waits up to a second until a standby could take over. This leaves time to ask a dead leader's successor.
         (Timeout::Ordinary, Recipient::Leader) => Duration::from_secs(3),

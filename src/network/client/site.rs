@@ -3,17 +3,20 @@
 use std::net::SocketAddr;
 
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::find::{find_nodes, find_own_nodes};
 use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::code::ErrorCode;
 use crate::api::command::Command;
-use crate::api::endpoint::Endpoint;
+use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::base::error::AppError;
-use crate::network::http_client::FetchError;
+use crate::network::http_client::{FetchError, Stage};
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::keys::Keyring;
+
+/// A request that shows whether a node's own thread is running.
+const ME: Endpoint<(), IgnoredAny> = Endpoint::new(Form::Get, "/api/v1/me", Timeout::Optional);
 
 impl CommandClient<'_> {
     /// Asks any node of the site.
@@ -62,7 +65,7 @@ impl CommandClient<'_> {
         input: &I,
     ) -> Result<R, AppError> {
         let request = Request::new(&endpoint, input, Vec::new())?;
-        match self.send(&request, addr, Recipient::AnyNode) {
+        match self.send_patiently(&request, addr) {
             Ok(response) => response.parse(),
             Err(FetchError::Refused { why, .. }) => Err(ClientError::refused(&why).into()),
             Err(error) => Err(ClientError::refused(&error.to_string()).into()),
@@ -125,7 +128,7 @@ impl CommandClient<'_> {
         let mut failure = self.no_node();
         for at in 0..self.nodes.len() {
             let addr = self.nodes[at];
-            failure = match self.send(request, addr, Recipient::AnyNode) {
+            failure = match self.send_patiently(request, addr) {
                 Ok(response) => {
                     self.nodes.swap(0, at);
                     return Ok(response);
@@ -148,5 +151,23 @@ impl CommandClient<'_> {
         }
         self.nodes.clear();
         Err(failure)
+    }
+
+    /// Sends a request to one node. If that is still running when a command times out, it may be waiting for a slow disk, so the command is
+    /// repeated with the time for that. A dead node costs only the usual timeout.
+    fn send_patiently<R>(
+        &self,
+        request: &Request,
+        addr: SocketAddr,
+    ) -> Result<Response<R>, FetchError> {
+        match self.send(request, addr, Recipient::AnyNode) {
+            Err(FetchError::Failed {
+                stage: Stage::Connected,
+                ..
+            }) if request.is_command && self.probe(addr, ME, &()).is_some() => {
+                self.send(request, addr, Recipient::Storing)
+            }
+            result => result,
+        }
     }
 }

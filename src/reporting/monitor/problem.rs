@@ -106,6 +106,10 @@ pub enum Code {
     DiskReadOnly,
     /// A computer's disk hangs, or fails in another way.
     DiskFailing,
+    /// A change is in force, but every disk has failed before it had that change.
+    NotStored,
+    /// Other users of a computer can read its state directory, and lanradio cannot change that.
+    StateNotPrivate,
     /// A resident's files are only in memory, as under an overlay file system.
     StateInMemory,
     /// The site has rules, but no clock that can be trusted.
@@ -189,7 +193,7 @@ impl Problem {
 
 impl Code {
     /// All codes.
-    pub(crate) const ALL: [Code; 36] = [
+    pub(crate) const ALL: [Code; 38] = [
         Code::RoomOffline,
         Code::OtherProtocol,
         Code::OtherSite,
@@ -213,6 +217,8 @@ impl Code {
         Code::DiskFull,
         Code::DiskReadOnly,
         Code::DiskFailing,
+        Code::NotStored,
+        Code::StateNotPrivate,
         Code::StateInMemory,
         Code::ClockUntrusted,
         Code::ClockWrong,
@@ -242,6 +248,7 @@ impl Code {
             | Code::SongsUnavailable
             | Code::QuorumTooLow
             | Code::SettingIgnored
+            | Code::StateNotPrivate
             | Code::RuleUnheard
             | Code::FilesLeftOut
             | Code::PlaylistIncomplete

@@ -24,7 +24,7 @@ impl<P: Platform> Services<P> {
         symptoms.extend(self.with_timetable(|timetable, cx| timetable.symptoms(cx)));
         symptoms.extend(self.loudspeaker.symptom());
         symptoms.extend(overruled_edit(&self.site));
-        symptoms.extend(self.site_service.keeper.symptom(now));
+        symptoms.extend(self.site_service.keeper.symptoms(&self.site, now));
         symptoms.extend(self.transport.other_protocols.symptoms());
         if !has_flaw(Flaw::FaultsStayUnreported) {
             self.problems.handle_symptoms(symptoms, now);

@@ -3,6 +3,7 @@
 use std::io;
 
 use super::{Output, Purpose, Services};
+use crate::api::error::RequestError;
 use crate::features::announce::service::{self as announce, AnnounceService};
 use crate::features::backup;
 use crate::features::library::link as library;
@@ -207,12 +208,7 @@ impl<P: Platform> Services<P> {
                 });
             }
             site::Output::Unstored(ticket) => {
-                let error = self.site_service.keeper.refusal(&self.site, now);
-                self.site_service.handle_refusal(ticket, &error);
-                self.timetable.handle_refusal(ticket, &error);
-            }
-            site::Output::Overruled(ticket) => {
-                let error = site::Refusal::Stale("changed the same thing".into()).into();
+                let error = RequestError::NotStored;
                 self.site_service.handle_refusal(ticket, &error);
                 self.timetable.handle_refusal(ticket, &error);
             }

@@ -169,14 +169,33 @@ impl Run {
         };
         self.log
             .push(format!("{editor} sets {fact} to {value:?}: {result:?}"));
+        assert!(result.is_ok() || editor == 0, "{:#?}", self.log);
         match (result, value) {
-            (Ok(()), Some(value)) => _ = self.expected.insert(fact, value),
-            (Ok(()), None) => _ = self.expected.remove(&fact),
+            (Ok(()) | Err(RequestError::NotStored), Some(value)) => {
+                self.expected.insert(fact, value);
+                self.mend_disk_if_needed();
+            }
+            (Ok(()) | Err(RequestError::NotStored), None) => {
+                self.expected.remove(&fact);
+                self.mend_disk_if_needed();
+            }
             (Err(error), _) => assert!(
-                editor == 0 && error.to_string().contains("is full"),
+                error.to_string().starts_with("nothing was changed"),
                 "{:#?}",
                 self.log
             ),
+        }
+    }
+
+    /// An edit that is in force but not stored would be lost in a power cut, so somebody frees some space.
+    fn mend_disk_if_needed(&mut self) {
+        if self.world[self.nodes[0]]
+            .services()
+            .site()
+            .has_unstored_change()
+        {
+            self.cards[0].contents().fault = Fault::None;
+            self.world.run(32.0);
         }
     }
 

@@ -203,3 +203,18 @@ fn room_whose_delay_has_grown_says_so_but_a_steady_delay_is_no_problem() {
     world.run(2.0);
     world.assert_listed(&[]);
 }
+
+#[test]
+fn state_directory_that_stays_open_to_other_users_is_listed() {
+    let mut world = World::new();
+    let card = Card::default();
+    card.contents().is_exposed = true;
+    world.listen("Hall", &resident(&card));
+    world.run(3.0);
+    let text =
+        "Other users of Hall can read its state directory, which holds the site's keys and logins.";
+    world.assert_listed(&[(Code::StateNotPrivate, text)]);
+    card.contents().is_exposed = false;
+    world.run(20.0);
+    world.assert_listed(&[]);
+}

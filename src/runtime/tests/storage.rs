@@ -14,6 +14,8 @@ use lanradio_sys::thread::ThreadError;
 use lanradio_wire::time::Instant;
 
 const BLOCK_BYTES: usize = 4_096;
+/// The longest time that a slow card takes for a job: two syncs of six seconds.
+const SLOWEST_MS: u64 = 12_000;
 
 /// The disk of one computer. Clones share it, so it outlasts its node.
 #[derive(Clone, Default)]
@@ -23,6 +25,8 @@ pub(super) struct Card(Rc<RefCell<Contents>>);
 pub(super) enum Fault {
     #[default]
     None,
+    /// Each job takes seconds, and succeeds.
+    Slow,
     /// Writes fail, and an append leaves half of its bytes.
     Full,
     ReadOnly,
@@ -37,6 +41,8 @@ pub(super) struct Contents {
     /// Identifies the computer that the disk belongs to.
     serial_number: Option<u64>,
     pub(super) fault: Fault,
+    /// Other users can read the files.
+    pub(super) is_exposed: bool,
     /// If set, the power fails during the next write, and this number decides how much of it reaches the disk.
     pub(super) tears_at: Option<usize>,
     /// The bytes written to queues, in whole blocks.
@@ -158,7 +164,7 @@ impl Disk for Card {
         match self.contents().fault {
             Fault::Full => Err(failure(name, ErrorKind::StorageFull)),
             Fault::ReadOnly => Err(failure(name, ErrorKind::ReadOnlyFilesystem)),
-            Fault::None | Fault::Hangs => Ok(()),
+            Fault::None | Fault::Slow | Fault::Hangs => Ok(()),
         }
     }
 
@@ -176,6 +182,10 @@ impl Disk for Card {
 
     fn free_bytes(&self) -> Option<u64> {
         None
+    }
+
+    fn is_exposed(&self) -> bool {
+        self.contents().is_exposed
     }
 
     fn damaged(&self, name: &str) -> StorageError {
@@ -280,7 +290,11 @@ impl Worker for QueueWorker {
         let now = self.controller.ether.now();
         let jobs = &mut self.controller.disk_queues.borrow_mut()[self.index].jobs;
         let begins = jobs.back().map_or(now, |(at, _)| now.max(*at));
-        let takes = Duration::from_millis(1 + self.controller.random.borrow_mut().bits() % 40);
+        let bits = self.controller.random.borrow_mut().bits();
+        let takes = Duration::from_millis(match self.controller.card.contents().fault {
+            Fault::Slow => SLOWEST_MS - bits % (SLOWEST_MS / 2),
+            _ => 1 + bits % 40,
+        });
         jobs.push_back((begins + takes, job));
         true
     }

@@ -3,7 +3,7 @@
 //! Merging keeps the greater version of each field, so it is commutative, associative and idempotent, and edits of different fields all
 //! survive a partition. A deleted field stays as a tombstone, because a node may return with its old copy after any length of time.
 //!
-//! Two kinds of field are made without end, and only the latest are kept: the history of changes, and the tombstones of playlists and radios.
+//! Two kinds of field are made without end, and only the latest are kept: the history of changes, and the tombstones of playlists' songs.
 //! All nodes drop the same ones, so they still converge.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,11 +18,11 @@ use lanradio_wire::site::{BUCKETS, Field, Key, Stamp, Value};
 pub const MAX_FIELDS: usize = 44_000;
 /// Local edits add no fields beyond this number. The rest is headroom for concurrent edits elsewhere.
 pub const FULL_AT: usize = 40_000;
-/// The most changes in the history.
-const MAX_CHANGES: usize = 50;
+/// The most changes in the history. An undo is one too, so it takes twice as many to undo the 50 that the manual promises.
+const MAX_CHANGES: usize = 100;
 /// The most fields of the history. They hold the replacement of a full timetable.
 const MAX_HISTORY_FIELDS: usize = 8_000;
-/// The most tombstones of playlists and radios. A node that has missed more deletions than this brings the earliest ones back.
+/// The most tombstones of songs, and of pieces of addresses. A node that has missed more deletions than this brings the earliest ones back.
 const MAX_FORGETTABLE: usize = 8_192;
 /// The table of the latest changes, whose rows sort by age.
 pub(super) const HISTORY: &str = "history";
@@ -54,7 +54,7 @@ pub struct Document {
     /// The highest untimed counter seen.
     clock: u64,
     history_fields: usize,
-    /// The tombstones of playlists and radios, oldest first.
+    /// The tombstones that may be dropped, oldest first.
     forgettable: BTreeSet<(Stamp, Key)>,
 }
 
@@ -326,9 +326,10 @@ pub(super) fn is_kept(table: &str) -> bool {
     ESSENTIAL.contains(&table) || TIMETABLE_TABLES.contains(&table)
 }
 
-/// Whether a tombstone with this key is dropped once there are many newer ones.
+/// Whether a tombstone with this key is dropped once there are many newer ones. Only songs and pieces have a dot in their columns. The
+/// tombstone of a name stays, or a node that was away would bring a deleted playlist or radio back.
 fn is_forgetful(key: &Key) -> bool {
-    key.table == PLAYLISTS || key.table == RADIOS
+    (key.table == PLAYLISTS || key.table == RADIOS) && key.column.contains('.')
 }
 
 /// A hash that is the same on every node.

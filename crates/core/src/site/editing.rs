@@ -1,12 +1,14 @@
-//! A [`Site`]'s handling of the edits that people make, from the request to its confirmation or refusal.
+//! A [`Site`]'s handling of the edits that people make, from the request to its confirmation.
+//!
+//! An edit is either refused before it changes anything, or it stays in force.
 
 use super::change_id::ChangeId;
 use super::document::HISTORY;
 use super::history::Change;
-use super::pending::{Confirmation, Copies, Made, Overwritten};
+use super::pending::{Confirmation, Copies, Made};
 use super::schema::{PROCESS, SPEAKERS};
 use super::{Edit, Guard, Output, Refusal, Site, edits};
-use lanradio_wire::site::{Field, Key, Storage};
+use lanradio_wire::site::{Field, Key};
 use lanradio_wire::time::Instant;
 
 impl Site {
@@ -18,7 +20,7 @@ impl Site {
         self.handle_guarded_edit(ticket, edit, Guard::default(), now)
     }
 
-    /// Like [`Site::handle_edit`], under a client's conditions. With a revision, the outcome can also be [`Output::Overruled`].
+    /// Like [`Site::handle_edit`], under a client's conditions.
     ///
     /// # Errors
     /// If the edit is refused; nothing has changed then.
@@ -30,15 +32,11 @@ impl Site {
         now: Instant,
     ) -> Result<(), Refusal> {
         self.now = self.now.max(now);
-        if self.pending.is_full() {
-            return Err(Refusal::Busy);
-        }
         let made = guard
             .command
             .and_then(|command| Change::of_command(&self.document, command));
         if let Some(id) = made {
-            self.await_change(ticket, id);
-            return Ok(());
+            return self.await_change(ticket, id);
         }
         let cx = edits::Context {
             site: self.presence.identity,
@@ -49,32 +47,29 @@ impl Site {
         let fields = self.stamp(effect.changes)?;
         guard.check_revision(&fields, &self.document)?;
         guard.check_side_effects(effect.side_effects)?;
-        let is_saved = effect.what.is_some();
+        let needs_disk =
+            effect.what.is_some() && fields.iter().any(|(key, _)| self.is_lasting(key, &fields));
+        self.check_room(needs_disk)?;
+        if needs_disk {
+            self.check_disks()?;
+        }
         let change = effect
             .what
-            .and_then(|what| Change::of(what, effect.undoes, &fields, &self.document));
+            .and_then(|what| Change::of(what, effect.undoes, &fields, &self.document, self.keys()));
         let (confirmation, history) = change
             .and_then(|change| self.remember(&change, guard.command))
             .unwrap_or_default();
         let outdated = effect.outdated.into_iter();
         let retractions = outdated.filter_map(|key| self.document.amendment(key, None));
         let written = Vec::from_iter(fields.iter().cloned().chain(retractions).chain(history));
-        let overwritten = Vec::from_iter(written.iter().map(|(key, field)| Overwritten {
-            key: key.clone(),
-            before: self.document.field(key).cloned(),
-            after: field.value.clone(),
-        }));
         self.publish(&written);
         self.conflicts.handle_edit(&fields, self.now);
-        let needs_disk = is_saved && fields.iter().any(|(key, _)| self.is_lasting(key));
         let made = Made {
             ticket,
             fields,
             keys: written.into_iter().map(|(key, _)| key).collect(),
             targets: effect.targets,
-            overwritten,
             needs_disk,
-            yields: is_saved && guard.revision.is_some(),
             confirmation,
         };
         self.await_edit(made);
@@ -86,19 +81,10 @@ impl Site {
         self.pending.needs_disk()
     }
 
-    /// Repeats, stores, confirms and refuses the waiting edits.
+    /// Repeats, stores and confirms the waiting edits.
     pub(super) fn advance_edits(&mut self) {
         if self.pending.is_empty() {
             return;
-        }
-        for mut edit in self.pending.poll_overruled(&self.document, self.process) {
-            // The winner may have written the same value to some of the fields.
-            edit.overwritten.retain(|written| {
-                let field = self.document.field(&written.key);
-                field.is_some_and(|field| field.stamp.author == self.process)
-            });
-            self.take_back(edit.overwritten, true);
-            self.outputs.push_back(Output::Overruled(edit.ticket));
         }
         let time_us = self.time_us();
         let repeated = self
@@ -118,28 +104,35 @@ impl Site {
         if is_settled && self.pending.needs_disk() {
             self.stand_in_for_residents();
         }
-        let can_store = !is_settled
-            || self.storage() != Storage::None
-            || self.neighbours().any(|node| node.storage != Storage::None);
-        for (edit, has_spread) in self.pending.poll_refused(can_store, self.now) {
-            self.take_back(edit.overwritten, has_spread);
-            self.outputs.push_back(Output::Unstored(edit.ticket));
+        if !self.can_store() {
+            let tickets = self.pending.give_up_on_disks().into_iter();
+            self.outputs.extend(tickets.map(Output::Unstored));
         }
     }
 
+    fn check_room(&self, needs_disk: bool) -> Result<(), Refusal> {
+        if self.pending.is_full(needs_disk) {
+            return Err(Refusal::Busy);
+        }
+        Ok(())
+    }
+
     fn await_edit(&mut self, mut made: Made) {
-        if let Some(journal) = self.journal.as_mut().filter(|_| made.needs_disk) {
-            journal.retry();
+        if made.needs_disk {
+            self.retry_write();
         }
         made.targets.remove(&self.process);
         self.pending.push(made, self.now);
     }
 
-    /// Waits for the change that a repeated command has made before. It is never taken back here, because its author may have confirmed it.
-    fn await_change(&mut self, ticket: u64, id: ChangeId) {
-        let change = Change::read(&self.document, id);
-        let mut keys = Vec::from_iter(change.iter().flat_map(Change::keys).cloned());
-        let needs_disk = change.is_none() || keys.iter().any(|key| self.is_lasting(key));
+    /// Waits for the change that a repeated command has made before. The client has to ask again if parts of it are still on their way.
+    fn await_change(&mut self, ticket: u64, id: ChangeId) -> Result<(), Refusal> {
+        let change = Change::read(&self.document, id)
+            .filter(|change| change.has_arrived(&self.document))
+            .ok_or(Refusal::Busy)?;
+        let mut keys = Vec::from_iter(change.keys().cloned());
+        let needs_disk = keys.iter().any(|key| self.is_lasting(key, &[]));
+        self.check_room(needs_disk)?;
         let concerns_speakers = keys.iter().any(|key| key.table == SPEAKERS);
         let targets = self
             .neighbours()
@@ -152,36 +145,14 @@ impl Site {
             fields: Vec::new(),
             keys,
             targets,
-            overwritten: Vec::new(),
             needs_disk,
-            yields: false,
             confirmation: Confirmation {
                 change: Some(id),
-                has_replaced: change.is_some_and(|change| change.has_replaced()),
+                has_replaced: change.has_replaced(),
                 ..Confirmation::default()
             },
         });
-    }
-
-    /// Takes back a refused edit. One that no other node has is erased, so that it overrules nobody's edit beyond a partition.
-    fn take_back(&mut self, mut fields: Vec<Overwritten>, has_spread: bool) {
-        fields.retain(|field| self.document.value(&field.key) == field.after.as_ref());
-        if has_spread {
-            let restored =
-                |field: Overwritten| (field.key, field.before.and_then(|before| before.value));
-            return self.amend(fields.into_iter().map(restored).collect());
-        }
-        for Overwritten { key, before, .. } in fields {
-            self.document.remove(&key);
-            if let Some(before) = before {
-                self.document.merge(&key, &before);
-            }
-            if let Some(journal) = &mut self.journal {
-                journal.handle_erasure(&key);
-            }
-        }
-        self.saved.take();
-        self.handle_change();
+        Ok(())
     }
 
     /// What to confirm of a change, and the fields that add it to the history; `None` if the document is full.
@@ -200,8 +171,16 @@ impl Site {
         Some((confirmation, self.stamp(changes).ok()?))
     }
 
-    /// Whether a field outlasts a restart. The row of a speaker that is not resident holds only for its process.
-    fn is_lasting(&self, key: &Key) -> bool {
-        key.table != SPEAKERS || self.document.get(SPEAKERS, &key.row, PROCESS).is_none()
+    /// Whether a field outlasts a restart, once `new` has been merged. The row of a speaker that is not resident holds only for its process.
+    fn is_lasting(&self, key: &Key, new: &[(Key, Field)]) -> bool {
+        if key.table != SPEAKERS {
+            return true;
+        }
+        let process = Key::new(SPEAKERS, &key.row, PROCESS);
+        let written = new.iter().find(|(key, _)| *key == process);
+        let field = written
+            .map(|(_, field)| field)
+            .or(self.document.field(&process));
+        field.is_none_or(|field| field.value.is_none())
     }
 }

@@ -152,7 +152,9 @@ fn thresholds(cause: Cause) -> (u32, Duration) {
         | Cause::DiskReadOnly
         | Cause::DiskFailing
         | Cause::CannotStore
+        | Cause::ChangeNotStored
         | Cause::StateInMemory
+        | Cause::StateNotPrivate
         | Cause::FolderHangs
         | Cause::EditOverruled
         | Cause::SiteGivenUp

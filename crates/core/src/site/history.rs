@@ -2,19 +2,22 @@
 //!
 //! A change is a row of the document, so it can be undone through any node and after a restart. It has the former values of the fields
 //! that the edit wrote. The document itself drops the oldest rows.
+//!
+//! A radio's former address may have a login. That is kept only under the site's current key.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 
 use super::change_id::ChangeId;
-use super::document::{Changes, Document, HISTORY, PLAYLISTS, hash};
+use super::document::{Changes, Document, HISTORY, PLAYLISTS, RADIOS, hash};
 use super::refusal::Refusal;
 use super::room_settings::ROOM_SETTINGS;
 use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT, as_text};
-use super::{long_text, stamps};
+use super::{long_text, saved, stamps};
 use lanradio_wire::directory::is_same_name;
+use lanradio_wire::keys::Keyring;
 use lanradio_wire::site::{Field, Key, Stamp, Value};
 
 /// A revision is the hash of this many of the latest changes' ids. One would not do, because a change from another node can arrive after
@@ -63,9 +66,10 @@ impl Change {
         Err(Refusal::NothingToUndo)
     }
 
-    /// The id of the change that the command with this number has made, at any node.
+    /// The id of the change that the command with this number has made, at any node. An entry that has been deleted stands for none.
     pub fn of_command(document: &Document, command: u64) -> Option<ChangeId> {
-        ids(document).find(|id| id.0 as u32 == hash(&command) as u32)
+        let has_entry = |id: &ChangeId| document.row(HISTORY, &id.to_string()).next().is_some();
+        ids(document).find(|id| id.0 as u32 == hash(&command) as u32 && has_entry(id))
     }
 
     /// The id of the change that the command with this number has taken back, at any node.
@@ -111,6 +115,7 @@ impl Change {
         undoes: Option<ChangeId>,
         fields: &[(Key, Field)],
         document: &Document,
+        keys: Option<&Keyring>,
     ) -> Option<Change> {
         let written = fields.iter().filter_map(|(key, field)| {
             let former = document.value(key);
@@ -121,11 +126,20 @@ impl Change {
                 value: hash(&field.value),
             })
         });
-        let fields = Vec::from_iter(written);
-        (!fields.is_empty()).then_some(Change {
+        let mut change = Change {
             what,
             undoes,
-            fields,
+            fields: written.collect(),
+        };
+        change.conceal_logins(None, keys);
+        (!change.fields.is_empty()).then_some(change)
+    }
+
+    /// Whether `document` has all values that it has written, or later ones. Its entry in the history may overtake them.
+    pub(super) fn has_arrived(&self, document: &Document) -> bool {
+        self.fields.iter().all(|written| {
+            let stamp = document.field(&written.key).map(|field| field.stamp);
+            stamp >= Some(written.stamp) || written.holds(document)
         })
     }
 
@@ -139,10 +153,9 @@ impl Change {
         let latest = ids(document).max().map_or(0, |id| (id.0 >> 32) as u32);
         let id =
             ChangeId(u64::from(latest.saturating_add(1)) << 32 | u64::from(hash(&command) as u32));
-        let text = BASE64_STANDARD.encode(postcard::to_vec(self).unwrap_or_default());
         (
             id,
-            long_text::write(document, HISTORY, &id.to_string(), &text),
+            long_text::write(document, HISTORY, &id.to_string(), &self.text()),
         )
     }
 
@@ -181,6 +194,34 @@ impl Change {
         })
     }
 
+    /// Seals the radios' former addresses with the `new` keys, or removes their logins. Returns the hashes of the values before and after.
+    fn conceal_logins(&mut self, old: Option<&Keyring>, new: Option<&Keyring>) -> Vec<(u64, u64)> {
+        let mut before = Document::default();
+        for written in self.fields.iter().filter(|one| one.key.table == RADIOS) {
+            let (stamp, value) = (written.stamp, written.former.clone());
+            before.merge(&written.key, &Field { stamp, value });
+        }
+        let amendments = saved::concealed(&before, old, new);
+        let hashes = replaced_hashes(&amendments, &before);
+        for (key, amended) in amendments {
+            match self.fields.iter_mut().find(|written| written.key == key) {
+                Some(written) => written.former = amended.value,
+                // The pieces of a long address are named after its checksum.
+                None => self.fields.push(Written {
+                    key,
+                    former: amended.value,
+                    stamp: amended.stamp,
+                    value: hash(&None::<Value>),
+                }),
+            }
+        }
+        hashes
+    }
+
+    fn text(&self) -> String {
+        BASE64_STANDARD.encode(postcard::to_vec(self).unwrap_or_default())
+    }
+
     pub(super) fn read(document: &Document, id: ChangeId) -> Option<Change> {
         let text = long_text::read(document, HISTORY, &id.to_string())?;
         postcard::from_bytes(&BASE64_STANDARD.decode(text).ok()?).ok()
@@ -194,6 +235,38 @@ impl Written {
         field.is_some_and(|field| stamps::is_amended(self.stamp, field.stamp))
             || hash(&document.value(&self.key)) == self.value
     }
+}
+
+/// The amendments that put all logins under the `new` keys: those of the radios, and those in the history.
+pub(super) fn resealed(
+    document: &Document,
+    old: Option<&Keyring>,
+    new: Option<&Keyring>,
+) -> Vec<(Key, Field)> {
+    let mut amendments = new.map_or_else(Vec::new, |new| saved::resealed(document, old, new));
+    let mut hashes = BTreeMap::from_iter(replaced_hashes(&amendments, document));
+    for (id, mut change) in latest_first(document) {
+        // A change must still recognise its value, once the undo of a later one has restored that under the new key.
+        for written in &mut change.fields {
+            written.value = *hashes.get(&written.value).unwrap_or(&written.value);
+        }
+        hashes.extend(change.conceal_logins(old, new));
+        amendments.extend(long_text::amend(
+            document,
+            HISTORY,
+            &id.to_string(),
+            &change.text(),
+        ));
+    }
+    amendments
+}
+
+/// The hash of each value that `amendments` replace, with that of its replacement.
+fn replaced_hashes(amendments: &[(Key, Field)], document: &Document) -> Vec<(u64, u64)> {
+    let hashes = amendments
+        .iter()
+        .filter_map(|(key, field)| Some((hash(&Some(document.value(key)?)), hash(&field.value))));
+    hashes.collect()
 }
 
 fn ids(document: &Document) -> impl DoubleEndedIterator<Item = ChangeId> {

@@ -96,10 +96,8 @@ pub enum Output {
     Settings(Settings),
     /// The edit with this ticket is confirmed, or has timed out.
     Done(u64, Confirmation),
-    /// No disk has taken the edit with this ticket, so it has been taken back.
+    /// Every disk has failed before it had the edit with this ticket. The edit stays in force, and is stored once a disk works again.
     Unstored(u64),
-    /// The edit with this ticket has lost to a simultaneous one, and has been taken back.
-    Overruled(u64),
     /// The node has given up this site for another. Write a backup of it, before the next [`Output::Write`] replaces the file.
     GivenUp(Box<Document>, Identity),
     /// A merge has overruled an edit or changed a site-wide setting. Report it to the user.

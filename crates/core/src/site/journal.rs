@@ -175,10 +175,11 @@ impl Journal {
         }
     }
 
-    /// Handles a field that has gone back to an earlier version, which only a new file can show.
-    pub(super) fn handle_erasure(&mut self, key: &Key) {
+    /// Replaces the whole file as soon as possible, even if nothing has changed.
+    pub(super) fn renew(&mut self, now: Instant) {
         self.bytes = None;
-        self.handle_change(key);
+        self.written_identity = None;
+        self.retry(now);
     }
 
     pub(super) fn handle_written(&mut self, has_succeeded: bool, now: Instant) {
@@ -196,10 +197,10 @@ impl Journal {
         self.state = State::Stalled(None);
     }
 
-    /// Repeats a failed write at once, because an edit waits for it.
-    pub(super) fn retry(&mut self) {
-        if matches!(self.state, State::Stalled(Some(_))) {
-            self.state = State::Idle;
+    /// Repeats a failed write at once. The disk counts as failing until that has succeeded.
+    pub(super) fn retry(&mut self, now: Instant) {
+        if let State::Stalled(Some(retry_at)) = &mut self.state {
+            *retry_at = now;
         }
     }
 
@@ -465,7 +466,7 @@ mod tests {
         bench.set(0, 1, now);
         bench.journal.handle_change(&key);
         for has_succeeded in [false, true] {
-            bench.journal.retry();
+            bench.journal.retry(now);
             assert!(bench.journal.poll_write(&bench.document, now).is_some());
             assert!(!bench.journal.has(&key));
             bench.journal.handle_written(has_succeeded, now);

@@ -41,6 +41,27 @@ pub fn seal(address: &str, key: &Key) -> String {
     format!("{public}{MARK}{secret}")
 }
 
+/// Seals an address with the first of the `keys`, if one of them opens it or it is plain. Without keys, it stays as it is.
+pub(super) fn reseal(address: &str, keys: Option<&Keyring>) -> String {
+    keys.map_or_else(
+        || address.into(),
+        |all| seal(&open(address, keys), &all.first),
+    )
+}
+
+/// Like [`reseal`], but removes a login that would stay in plain text, or under a key that the site no longer has.
+pub(super) fn conceal(address: &str, keys: Option<&Keyring>) -> String {
+    let is_unprotected = match keys {
+        Some(_) => is_sealed(&open(address, keys)),
+        None => has_login(address),
+    };
+    if is_unprotected {
+        without_login(address)
+    } else {
+        reseal(address, keys)
+    }
+}
+
 /// Decrypts a sealed address. One that none of the `keys` fits stays as it is.
 pub fn open(address: &str, keys: Option<&Keyring>) -> String {
     let opened = || {

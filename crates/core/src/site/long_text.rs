@@ -5,8 +5,9 @@
 
 use super::document::{Changes, Document, hash};
 use super::schema::{as_text, text};
+use super::stamps;
 use lanradio_wire::clip;
-use lanradio_wire::site::{Key, MAX_VALUE_BYTES};
+use lanradio_wire::site::{Field, Key, MAX_VALUE_BYTES};
 
 /// The column that makes a row's text exist.
 pub(super) const HEAD: &str = "text";
@@ -20,6 +21,19 @@ pub(super) fn read(document: &Document, table: &str, row: &str) -> Option<String
     let (checksum, first) = rest.split_once(' ')?;
     let further = (1..=count.parse::<u16>().ok()?).map(|at| piece(&format!("{checksum}.{at}")));
     [Some(first)].into_iter().chain(further).collect()
+}
+
+/// The amendments that give a row this text, unless it has that already. Every node computes the same ones.
+pub(super) fn amend(document: &Document, table: &str, row: &str, text: &str) -> Vec<(Key, Field)> {
+    let head = document.field(&Key::new(table, row, HEAD));
+    let stamp = head.and_then(|head| stamps::of_amendment(head.stamp));
+    let Some(stamp) = stamp.filter(|_| read(document, table, row).as_deref() != Some(text)) else {
+        return Vec::new();
+    };
+    let changes = write(document, table, row, text).into_iter();
+    changes
+        .map(|(key, value)| (key, Field { stamp, value }))
+        .collect()
 }
 
 /// The changes that give a row this text.

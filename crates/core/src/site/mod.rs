@@ -121,6 +121,8 @@ pub struct Site {
     /// `None` unless the node stores this site.
     journal: Option<Journal>,
     has_disk: bool,
+    /// The checksum of the history when a disk was last known to have all of it.
+    stored_history: u64,
     /// `None` unless the node has stored another site than the one that it is in.
     home: Option<Home>,
     /// `None` if the site has no passphrase.
@@ -169,6 +171,7 @@ impl Site {
             journal: matches!(residence, Residence::Resident | Residence::WithFile)
                 .then(Journal::default),
             has_disk: residence != Residence::Diskless,
+            stored_history: 0,
             home: None,
             keys: None,
             speaker: config
@@ -223,10 +226,12 @@ impl Site {
     /// Sets the site's keys, and seals the radios' logins with the first of them.
     pub fn set_keys(&mut self, keys: Keyring) {
         if self.keys.as_ref() != Some(&keys) {
-            let sealed = saved::resealed(&self.document, self.keys.as_ref(), &keys);
+            let sealed = history::resealed(&self.document, self.keys.as_ref(), Some(&keys));
             self.keys = Some(keys);
             self.saved.take();
             self.publish(&sealed);
+            // Older records may have logins under the retired key.
+            self.renew_file(self.now);
         }
     }
 

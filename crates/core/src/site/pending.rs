@@ -1,6 +1,7 @@
 //! Edits that wait until the nodes concerned have applied them, and until a disk has them if they change something saved.
 //!
 //! Edits are not acknowledged individually. A beacon with this node's own digest proves that its sender has every edit made here.
+//! No edit is ever taken back. A register cannot retract a write, so that would be a second write, which may overrule somebody else's.
 //!
 //! A node that has missed an earlier edit may stamp its own too low, so that the earlier one wins. It detects this while it waits for
 //! another node to agree, and then repeats the edit with a higher stamp, unless the rival edit is known to be later.
@@ -15,16 +16,16 @@ use super::journal::Journal;
 use super::neighbours::Neighbour;
 use super::stamps;
 use lanradio_wire::NodeId;
-use lanradio_wire::site::{Field, Key, Storage, Value};
+use lanradio_wire::site::{Field, Key, Storage};
 use lanradio_wire::time::Instant;
 
-/// The most edits that may wait at once.
+/// The most edits that may wait for a disk at once. As many others may wait beside them, so that a slow disk holds up no volume.
 const MAX_PENDING: usize = 64;
-/// How long an edit of something saved waits for a disk, before it is taken back. A command waits 4 s for its response.
-const STORE_WITHIN: Duration = Duration::from_millis(3_500);
 /// How long an edit waits for the other nodes. It takes effect either way, and reaches the other nodes when they return.
 const CONFIRM_WITHIN: Duration = Duration::from_millis(1_500);
 const ASK_EVERY: Duration = Duration::from_millis(40);
+/// The interval once the edits wait only for a slow disk.
+const ASK_DISKS_EVERY: Duration = Duration::from_millis(250);
 /// The number of nodes that are asked whether they have an edit, residents first. One confirmation is enough.
 const ASKED_NODES: usize = 3;
 /// How often an edit that has lost is repeated. Two simultaneous edits of one field would otherwise outbid each other for ever.
@@ -53,21 +54,9 @@ pub(super) struct Made {
     pub(super) keys: Vec<Key>,
     /// The neighbours that it concerns.
     pub(super) targets: BTreeSet<NodeId>,
-    /// All fields that it has written, including its entry in the history.
-    pub(super) overwritten: Vec<Overwritten>,
-    /// It is refused unless a disk takes it.
+    /// It is confirmed only once a disk has it.
     pub(super) needs_disk: bool,
-    /// It is refused if it loses to a simultaneous edit, because its client has asked to overwrite nothing unseen.
-    pub(super) yields: bool,
     pub(super) confirmation: Confirmation,
-}
-
-/// A field before an edit, and its value afterwards.
-#[derive(Debug)]
-pub(super) struct Overwritten {
-    pub(super) key: Key,
-    pub(super) before: Option<Field>,
-    pub(super) after: Option<Value>,
 }
 
 /// The copies of the document: this node's own, and those of the other nodes of its site.
@@ -109,8 +98,11 @@ struct Progress {
 }
 
 impl Pending {
-    pub(super) fn is_full(&self) -> bool {
-        self.edits.len() >= MAX_PENDING
+    /// Whether no further edit of this kind can wait.
+    pub(super) fn is_full(&self, needs_disk: bool) -> bool {
+        let edits = self.edits.iter();
+        let alike = edits.filter(|waiting| waiting.edit.needs_disk == needs_disk);
+        alike.count() >= MAX_PENDING
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -129,22 +121,6 @@ impl Pending {
             repeats: 0,
             progress: Progress::default(),
         });
-    }
-
-    /// Removes and returns the edits of `process` that yield, and have lost to a node that was not known to have them.
-    pub(super) fn poll_overruled(&mut self, document: &Document, process: NodeId) -> Vec<Made> {
-        let overruled = self.edits.extract_if(.., |Waiting { edit, progress, .. }| {
-            let has_lost = |(key, own): &(Key, Field)| {
-                document.field(key).is_some_and(|rival| {
-                    let author = rival.stamp.author;
-                    rival.value != own.value
-                        && author != process
-                        && !progress.holders.contains(&author)
-                })
-            };
-            edit.yields && edit.fields.iter().any(has_lost)
-        });
-        overruled.map(|waiting| waiting.edit).collect()
     }
 
     /// Restamps the edits of `process` that have lost to another node's earlier edit, and returns their fields.
@@ -206,25 +182,14 @@ impl Pending {
 
     /// Whether an edit needs a disk, and the other nodes have had their time.
     pub(super) fn is_disk_overdue(&self, now: Instant) -> bool {
-        self.has_waited_for_disk(CONFIRM_WITHIN, now)
+        let mut edits = self.edits.iter();
+        edits.any(|waiting| waiting.needs_disk() && waiting.is_overdue(now))
     }
 
-    /// Removes and returns all edits that need a disk, the latest first, if none will take them in time. They may build on each other.
-    /// Each comes with whether another node is known to have it.
-    pub(super) fn poll_refused(&mut self, can_store: bool, now: Instant) -> Vec<(Made, bool)> {
-        // An edit is taken back differently if it has spread, so that has to be known first.
-        let is_known = |waiting: &Waiting| waiting.progress.is_shared || !waiting.needs_disk();
-        let is_hopeless =
-            !can_store && (self.edits.iter().all(is_known) || self.is_disk_overdue(now));
-        if !is_hopeless && !self.has_waited_for_disk(STORE_WITHIN, now) {
-            return Vec::new();
-        }
-        let refused = self.edits.extract_if(.., |waiting| waiting.needs_disk());
-        let mut refused = Vec::from_iter(
-            refused.map(|waiting| (waiting.edit, !waiting.progress.holders.is_empty())),
-        );
-        refused.reverse();
-        refused
+    /// Stops waiting for a disk, and returns the tickets of the edits that still need one.
+    pub(super) fn give_up_on_disks(&mut self) -> Vec<u64> {
+        let unstored = self.edits.extract_if(.., |waiting| waiting.needs_disk());
+        unstored.map(|waiting| waiting.edit.ticket).collect()
     }
 
     /// The nodes to ask for a beacon now.
@@ -236,8 +201,9 @@ impl Pending {
         if self.poll_timeout().is_none_or(|at| at > now) {
             return BTreeSet::new();
         }
-        self.ask_at = now + ASK_EVERY;
-        let unfinished = BTreeSet::from_iter(self.edits.iter().flat_map(Waiting::unfinished));
+        let recent = || self.edits.iter().filter(|waiting| !waiting.is_overdue(now));
+        self.ask_at = now + recent().next().map_or(ASK_DISKS_EVERY, |_| ASK_EVERY);
+        let unfinished = BTreeSet::from_iter(recent().flat_map(Waiting::unfinished));
         let is_safe = |waiting: &Waiting| waiting.progress.is_shared && !waiting.needs_disk();
         let wanted = if self.edits.iter().all(is_safe) {
             0
@@ -260,11 +226,6 @@ impl Pending {
 
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         (!self.edits.is_empty()).then_some(self.ask_at)
-    }
-
-    fn has_waited_for_disk(&self, duration: Duration, now: Instant) -> bool {
-        let mut edits = self.edits.iter();
-        edits.any(|waiting| waiting.needs_disk() && now >= waiting.made_at + duration)
     }
 }
 
@@ -299,7 +260,11 @@ impl Waiting {
         let awaits_own_disk = edit.needs_disk && copies.journal.is_some_and(is_writing);
         let has_spread =
             progress.is_shared && !awaits_own_disk && self.unfinished().next().is_none();
-        !self.needs_disk() && (has_spread || now >= self.made_at + CONFIRM_WITHIN)
+        !self.needs_disk() && (has_spread || self.is_overdue(now))
+    }
+
+    fn is_overdue(&self, now: Instant) -> bool {
+        now >= self.made_at + CONFIRM_WITHIN
     }
 
     fn needs_disk(&self) -> bool {

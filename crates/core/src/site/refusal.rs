@@ -82,6 +82,16 @@ pub enum Refusal {
         "the site is full or holds a forged entry; run lanradio site export, reset every resident computer, and import the file again"
     )]
     Full,
+    #[error("nothing was changed, because the disk of {0} is full; free some space on it")]
+    DiskFull(String),
+    #[error(
+        "nothing was changed, because the disk of {0} cannot be written; check that disk, and restart that computer"
+    )]
+    DiskBroken(String),
+    #[error(
+        "nothing was changed, because no running computer has a working disk; switch on a resident computer, or check its disk"
+    )]
+    NoDisk,
     #[error("too many changes at once; try again")]
     Busy,
 }

@@ -65,9 +65,15 @@ pub enum Cause {
     /// Its disk works, but it lacks a folder or the permission for its files, or they are of a newer release.
     #[n(13)]
     CannotStore,
+    /// It has a change of something saved, and every disk has failed before it had that change.
+    #[n(37)]
+    ChangeNotStored,
     /// Its files are only in memory.
     #[n(14)]
     StateInMemory,
+    /// Other users can read its state directory.
+    #[n(38)]
+    StateNotPrivate,
     /// Its library folder with this name does not respond.
     #[n(15)]
     FolderHangs,

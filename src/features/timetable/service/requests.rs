@@ -179,10 +179,8 @@ impl TimetableService {
 
     /// Applies a client's edit, unless it is repeated. The response waits for the site's confirmation.
     fn edit_once(&mut self, Call { request, reply }: Call<EditTimetable>, cx: &mut Context<'_>) {
-        if let Some(result) = self.edits.repeated(request.number) {
-            return reply.send(
-                result.map(|(edited, confirmation)| self.confirmed(edited, confirmation, cx)),
-            );
+        if let Some((edited, confirmation)) = self.edits.repeated(request.number) {
+            return reply.send(Ok(self.confirmed(edited, confirmation, cx)));
         }
         let EditTimetable {
             number,

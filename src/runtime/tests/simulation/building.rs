@@ -26,7 +26,7 @@ const SETTLES_S: f64 = 2.0;
 
 /// One box.
 pub(super) struct Room {
-    card: Card,
+    pub(super) card: Card,
     clock: WallClock,
     /// Its latest process, which may have lost power.
     pub(super) process: Id,

@@ -43,6 +43,8 @@ pub(super) enum Mishap {
     Bell,
     /// The site grows to ten nodes, and something keeps one room or all of them silent for a while.
     Breakdown(Breakdown),
+    /// The disks are slow, fail or hang while people make edits, and the building then loses power.
+    BadDisks,
     /// Nothing breaks. People use the site, which must never list a problem.
     OrdinaryDay,
 }
@@ -59,6 +61,7 @@ impl Mishap {
         Mishap::ClockVisit,
         Mishap::Neighbour,
         Mishap::Bell,
+        Mishap::BadDisks,
         Mishap::Breakdown(Breakdown::Device),
         Mishap::Breakdown(Breakdown::Firewall),
         Mishap::Breakdown(Breakdown::Encoder),
@@ -78,6 +81,7 @@ impl Mishap {
             Mishap::Neighbour => building.boot_beside_neighbour(&mut whole),
             Mishap::Bell => building.ring_bell(&whole),
             Mishap::Breakdown(breakdown) => building.break_down(&mut whole, breakdown),
+            Mishap::BadDisks => building.wear_out_disks(&mut whole),
             Mishap::OrdinaryDay => building.use_intact_site(&mut whole),
         }?;
         building.expect_music_of(&whole);
@@ -333,7 +337,7 @@ impl Building {
         self.unite(&main, &stray).map(drop)
     }
 
-    fn reboot(&mut self, side: &Side, rooms: &[usize]) {
+    pub(super) fn reboot(&mut self, side: &Side, rooms: &[usize]) {
         self.cut_power(rooms);
         self.wait(2.0);
         for room in rooms {

@@ -8,6 +8,7 @@
 mod breakdowns;
 mod building;
 mod checks;
+mod disks;
 mod mishaps;
 mod model;
 mod silence;

@@ -259,7 +259,16 @@ pub(super) fn resealed(
     old: Option<&Keyring>,
     new: &Keyring,
 ) -> Vec<(Key, Field)> {
-    Radios::of(document, old).resealed(new)
+    Radios::of(document, old).converted(|address| logins::reseal(address, Some(new)))
+}
+
+/// The amendments that leave no radio with a login that the first of the `new` keys does not protect.
+pub(super) fn concealed(
+    document: &Document,
+    old: Option<&Keyring>,
+    new: Option<&Keyring>,
+) -> Vec<(Key, Field)> {
+    Radios::of(document, old).converted(|address| logins::conceal(address, new))
 }
 
 /// Whether the document has a playlist or a radio.

@@ -6,7 +6,7 @@ use super::{RADIOS, Radio, free_row};
 use crate::site::document::{Changes, Document};
 use crate::site::refusal::Refusal;
 use crate::site::schema::checked_name;
-use crate::site::{logins, long_text, stamps};
+use crate::site::{logins, long_text};
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::site::{Field, Key, Stamp};
 
@@ -90,7 +90,7 @@ impl<'a> Radios<'a> {
                 Some(row) => row.into(),
                 None => free_row(name, |row| self.stored.iter().any(|one| one.row == row)),
             };
-            changes.extend(self.write(&row, name, address, self.keys));
+            changes.extend(self.write(&row, name, address));
         }
         if lengths.len() > limits.0 || lengths.values().sum::<usize>() > limits.1 {
             return Err(Refusal::TooManyRadios(MAX_RADIOS));
@@ -119,25 +119,13 @@ impl<'a> Radios<'a> {
         Ok(changes)
     }
 
-    /// The amendments that seal all addresses with the first of the `new` keys. Every node computes the same ones.
-    pub(super) fn resealed(&self, new: &Keyring) -> Vec<(Key, Field)> {
-        let mut fields = Vec::new();
-        for Stored { row, stamp, radio } in &self.stored {
-            let address = logins::open(&radio.address, Some(new));
-            let changes = self.write(row, &radio.name, &address, Some(new));
-            let differs =
-                |(key, value): &(Key, _)| self.document.value(key) != Option::as_ref(value);
-            if let Some(stamp) =
-                stamps::of_amendment(*stamp).filter(|_| changes.iter().any(differs))
-            {
-                fields.extend(
-                    changes
-                        .into_iter()
-                        .map(|(key, value)| (key, Field { stamp, value })),
-                );
-            }
-        }
-        fields
+    /// The amendments that replace each address with the result of `convert`.
+    pub(super) fn converted(&self, convert: impl Fn(&str) -> String) -> Vec<(Key, Field)> {
+        let amend = |Stored { row, radio, .. }: &Stored<'_>| {
+            let text = text_of(&radio.name, &convert(&radio.address));
+            long_text::amend(self.document, RADIOS, row, &text)
+        };
+        self.stored.iter().flat_map(amend).collect()
     }
 
     fn rows(&self, name: &str) -> impl Iterator<Item = &'a str> {
@@ -148,11 +136,14 @@ impl<'a> Radios<'a> {
         named.map(|one| one.row)
     }
 
-    fn write(&self, row: &str, name: &str, address: &str, keys: Option<&Keyring>) -> Changes {
-        let address =
-            keys.map_or_else(|| address.into(), |keys| logins::seal(address, &keys.first));
-        long_text::write(self.document, RADIOS, row, &format!("{name}\n{address}"))
+    fn write(&self, row: &str, name: &str, address: &str) -> Changes {
+        let text = text_of(name, &logins::reseal(address, self.keys));
+        long_text::write(self.document, RADIOS, row, &text)
     }
+}
+
+fn text_of(name: &str, address: &str) -> String {
+    format!("{name}\n{address}")
 }
 
 fn checked_address(address: &str) -> Result<&str, Refusal> {

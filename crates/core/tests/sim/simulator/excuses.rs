@@ -38,7 +38,6 @@ excuses! {
     OMITTED_EDIT = 130, "queue: a next, play or clear that is omitted during a partition";
     OVERLAPPING_EDIT = 400, "site: an edit that is omitted because it would overlap another";
     EARLIER_EDIT_WINS = 20, "D5: an earlier edit wins without a trusted time";
-    REFUSED_EDIT_WINS = 5, "D5: a rival edit had spread beyond a partition before it was refused and taken back";
 }
 
 /// Fails if any excuse was used too often in `runs` runs. `uses` returns an excuse's count, if it has one.

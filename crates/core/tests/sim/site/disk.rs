@@ -11,6 +11,8 @@ const BLOCK_BYTES: usize = 4_096;
 pub(super) enum Health {
     #[default]
     Good,
+    /// Each job takes seconds, and succeeds.
+    Slow,
     /// Writes fail, possibly halfway.
     Failing,
     /// Jobs do not end.

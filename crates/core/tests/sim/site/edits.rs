@@ -149,7 +149,7 @@ fn volume_that_a_rule_sets_in_the_room_is_stored() {
 }
 
 #[test]
-fn setting_is_refused_while_the_disk_fails_or_hangs_and_a_volume_does_not_wait() {
+fn setting_stays_in_force_if_the_disk_fails_under_it_and_the_next_is_refused() {
     for health in [Health::Failing, Health::Hanging] {
         let mut world = World::of(&["bar"]);
         let delay = |us| Edit::Set("bar".into(), &DELAY, Value::Number(us));
@@ -160,14 +160,15 @@ fn setting_is_refused_while_the_disk_fails_or_hangs_and_a_volume_does_not_wait()
             .unwrap();
         assert!(world.done[&ticket].is_applied && !world.done[&ticket].is_stored);
         let tickets = [9, 10].map(|us| world.submit(0, delay(us)).unwrap());
-        world.run(4 * SECOND);
+        world.run(32 * SECOND);
         assert_eq!(world.unstored, tickets.into());
-        assert_eq!(world.settings(0).speaker.delay_us, 8);
+        assert!(world.submit(0, delay(11)).is_err());
+        assert_eq!(world.settings(0).speaker.delay_us, 10);
         world.hosts[0].disk.health = Health::Good;
         world.run(32 * SECOND);
         world.reboot(&[0]);
         let speaker = world.settings(0).speaker;
-        assert_eq!((speaker.delay_us, speaker.volume.percent), (8, 30));
+        assert_eq!((speaker.delay_us, speaker.volume.percent), (10, 30));
     }
 }
 

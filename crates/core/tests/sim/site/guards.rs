@@ -60,8 +60,8 @@ fn revision_that_the_history_has_forgotten_overwrites_nothing() {
     world.edit(0, Edit::WishLimit(99));
     let early = seeing(&world, 0);
     world.edit(0, name("Nord"));
-    for limit in 1..=60 {
-        world.edit(0, Edit::WishLimit(limit));
+    for limit in 1..=110 {
+        world.edit(0, Edit::WishLimit(limit % 2 + 1));
     }
     for seen in [empty, early] {
         let result = edit(&mut world, 0, name("Süd"), seen);
@@ -85,18 +85,16 @@ fn change_that_arrives_late_is_not_taken_for_seen() {
 }
 
 #[test]
-fn of_two_edits_at_the_same_instant_one_is_confirmed_and_the_other_refused() {
+fn two_edits_at_the_same_instant_are_both_confirmed_and_one_holds_everywhere() {
     let mut world = World::of(&["bar", "hall"]);
     let seen = seeing(&world, 0);
     let names = ["Nord", "Süd"];
     let tickets = [0, 1].map(|host| submit(&mut world, host, name(names[host]), seen).unwrap());
     world.run(3 * SECOND);
-    let winner = usize::from(world.done.contains_key(&tickets[1]));
-    assert!(world.done.contains_key(&tickets[winner]));
-    assert_eq!(world.overruled, [tickets[1 - winner]].into());
-    for host in [0, 1] {
-        assert_eq!(world.site(host).view().name.unwrap(), names[winner]);
-    }
+    assert!(tickets.iter().all(|ticket| world.done[ticket].is_stored));
+    assert!(world.has_converged());
+    let shown = world.site(0).view().name.unwrap();
+    let winner = names.iter().position(|name| *name == shown).unwrap();
     let change = world.done[&tickets[winner]].change.unwrap();
     world.edit(0, Edit::Undo(change));
     assert_eq!(world.site(1).view().name, None);
@@ -228,7 +226,7 @@ fn repeated_command_is_confirmed_only_once_a_disk_has_its_change() {
             assert!(world.done[&ticket].is_stored);
             world.reboot(&[1]);
         } else {
-            world.wait(2 * SECOND, |world| world.unstored.contains(&ticket));
+            world.wait(12 * SECOND, |world| world.unstored.contains(&ticket));
         }
         assert_eq!(world.site(1).saved().playlists[0].songs, [1]);
     }

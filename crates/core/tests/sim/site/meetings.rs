@@ -237,17 +237,3 @@ fn rooms_without_a_resident_keep_their_site_beside_a_box_from_elsewhere() {
     assert_eq!(cafe.map(|host| radios(&world, host)), [["cafe"]; 2]);
     assert_eq!(world.site(cafe[1]).nodes_apart().count(), 1);
 }
-
-#[test]
-fn refused_edit_does_not_come_back_from_a_listener() {
-    for health in [Health::Failing, Health::Hanging] {
-        let mut world = World::of(&["bar"]);
-        start(&mut world, "laptop", false, false);
-        world.hosts[0].disk.health = health;
-        for _ in 0..2 {
-            let ticket = world.submit(0, radio("news")).unwrap();
-            world.run(20 * SECOND);
-            assert!(world.unstored.contains(&ticket) && radios(&world, 0).is_empty());
-        }
-    }
-}

@@ -2,7 +2,8 @@
 
 use lanradio_core::site::SavedEdit::{self, *};
 use lanradio_core::site::{
-    Edit, FULL_AT, GuestMode, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal, backup,
+    Change, Edit, FULL_AT, GuestMode, Guests, MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Refusal,
+    backup,
 };
 use lanradio_wire::site::{Body, Key, Value};
 use lanradio_wire::{NodeId, keys};
@@ -196,9 +197,36 @@ fn years_of_deleted_playlists_do_not_fill_the_document() {
         edit(&mut world, 0, DeletePlaylist(format!("week {week}")));
         counts.push(world.site(0).document().keys("playlists").count());
     }
-    assert_eq!(counts.last(), Some(&counts[70]));
+    // Only the tombstones of each name and of its column `saved` are kept for good.
+    assert_eq!(
+        counts[counts.len() - 1] - counts[70],
+        2 * (counts.len() - 71)
+    );
     world.reboot(&[0]);
     assert_eq!(names(&world, 0), [""; 0]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn deleted_playlist_and_radio_do_not_return_with_a_box_that_has_missed_many_deletions() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, save("old", vec![1]));
+    edit(&mut world, 0, AddToPlaylist("old".into(), vec![2]));
+    edit(
+        &mut world,
+        0,
+        SaveRadio("fm".into(), "http://fm.example/".into()),
+    );
+    world.stop(1);
+    edit(&mut world, 0, DeletePlaylist("old".into()));
+    edit(&mut world, 0, DeleteRadio("fm".into()));
+    for week in 0..80 {
+        edit(&mut world, 0, save("week", list(week, MAX_PLAYLIST_SONGS)));
+    }
+    world.start(1);
+    world.wait(60 * SECOND, World::has_converged);
+    assert_eq!(names(&world, 0), ["week"]);
+    assert_eq!(world.site(0).saved().radios, []);
 }
 
 #[test]
@@ -279,6 +307,83 @@ fn login_needs_a_passphrase_is_sealed_under_it_and_survives_its_change() {
     world.reboot(&[0]);
     set_key(&mut world, 2);
     assert_eq!(world.site(0).saved().radios[0].address, ADDRESS);
+}
+
+fn keyring(byte: u8) -> keys::Keyring {
+    keys::Key::new([byte; 32]).into()
+}
+
+/// The texts that the history has of the radios' former addresses.
+fn former_radios(world: &World) -> Vec<String> {
+    let values = Change::former_values(world.site(0).document(), "radios");
+    let texts = values.filter_map(|value| match value {
+        Value::Text(text) => Some(text),
+        _ => None,
+    });
+    texts.collect()
+}
+
+fn undo(world: &mut World) {
+    let (id, _) = Change::find(world.site(0).document(), None).unwrap();
+    world.edit(0, Edit::Undo(id));
+}
+
+#[test]
+fn history_follows_a_new_passphrase_and_keeps_nothing_under_the_retired_one() {
+    for path in ["live".to_owned(), "long".repeat(200)] {
+        let mut world = World::of(&["bar"]);
+        world.input(0, |site, _| site.set_keys(keyring(1)));
+        let address = format!("http://ann:walnut@fm.example/{path}");
+        edit(&mut world, 0, SaveRadio("fm".into(), address.clone()));
+        edit(&mut world, 0, DeleteRadio("fm".into()));
+        let retired = former_radios(&world);
+        world.input(0, |site, _| site.set_keys(keyring(2)));
+        world.run(SECOND);
+        let file = String::from_utf8_lossy(&world.hosts[0].disk.file).into_owned();
+        // A long address ends with its secret, and begins with its public part.
+        let secrets = retired.iter().filter(|text| !text.contains("longlong"));
+        for secret in secrets {
+            assert!(!former_radios(&world).contains(secret) && !file.contains(secret));
+        }
+        undo(&mut world);
+        assert_eq!(world.site(0).saved().radios[0].address, address);
+        if path == "live" {
+            undo(&mut world);
+            assert_eq!(world.site(0).saved().radios, []);
+        }
+    }
+}
+
+#[test]
+fn history_drops_a_login_that_it_cannot_seal() {
+    const ADDRESS: &str = "http://ann:walnut@fm.example/";
+    // An older release has stored this on a site without a passphrase.
+    let mut plain = World::of(&["bar"]);
+    let text = Value::Text(format!("0 0 fm\n{ADDRESS}"));
+    let field = (Key::new("radios", "1", "text"), Some(text));
+    plain.input(0, |site, _| site.write(vec![field])).unwrap();
+    edit(&mut plain, 0, DeleteRadio("fm".into()));
+
+    // This box was off while its passphrase was replaced.
+    let mut retired = World::of(&["bar"]);
+    retired.input(0, |site, _| site.set_keys(keyring(1)));
+    edit(&mut retired, 0, SaveRadio("fm".into(), ADDRESS.into()));
+    edit(&mut retired, 0, DeleteRadio("fm".into()));
+    retired.reboot(&[0]);
+    retired.input(0, |site, _| site.set_keys(keyring(2)));
+
+    for mut world in [plain, retired] {
+        let former = former_radios(&world);
+        assert!(
+            matches!(&former[..], [text] if text.ends_with("\nhttp://fm.example/")),
+            "{former:?}"
+        );
+        undo(&mut world);
+        assert_eq!(
+            world.site(0).saved().radios[0].address,
+            "http://fm.example/"
+        );
+    }
 }
 
 #[test]

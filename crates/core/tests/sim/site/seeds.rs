@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lanradio_core::site::room_settings::DELAY;
-use lanradio_core::site::{Document, Edit, Settings, SpeakerView, Tuning};
+use lanradio_core::site::{Document, Edit, Refusal, Settings, SpeakerView, Tuning};
 use lanradio_wire::NodeId;
 use lanradio_wire::room::VolumeChange;
 use lanradio_wire::site::Value;
@@ -52,13 +52,13 @@ struct Open {
 
 struct Run {
     world: World,
+    /// How a disk that works may behave. It is slow in every other run.
+    working: Health,
     open: BTreeMap<u64, Open>,
     /// All edits so far, each with the host of its speaker.
     edits: Vec<(usize, Setting)>,
     /// The edits that were confirmed as stored, each with the hosts whose disks had it then.
     stored: Vec<(Open, Vec<usize>)>,
-    /// The fields of the edits that were refused because no disk took them.
-    refused: Vec<(Key, Field)>,
 }
 
 impl Setting {
@@ -102,16 +102,16 @@ impl Run {
         }
         Run {
             world,
+            working: [Health::Good, Health::Slow][seed as usize % 2],
             open: BTreeMap::new(),
             edits: Vec::new(),
             stored: Vec::new(),
-            refused: Vec::new(),
         }
     }
 
     fn play(&mut self, flaw: Option<Flaw>) -> Verdict {
         for _ in 0..STEPS {
-            self.act();
+            self.act()?;
             // Short pauses put faults in the middle of writes and exchanges.
             let longest_us = self.world.pick(&[5 * MS, 60 * MS, SECOND, 3 * SECOND]);
             let until_us = self.world.now_us + self.world.random.within(0..=longest_us);
@@ -126,7 +126,7 @@ impl Run {
         self.check_survival()
     }
 
-    fn act(&mut self) {
+    fn act(&mut self) -> Verdict {
         let world = &mut self.world;
         let all: Vec<usize> = (0..world.hosts.len()).collect();
         let (host, other) = (world.pick(&all), world.pick(&all));
@@ -145,14 +145,16 @@ impl Run {
             }
             5 => world.network.apart.clear(),
             6 | 7 if world.hosts[host].disk.health != Health::Lying => {
-                let healths = [Health::Good, Health::Good, Health::Failing, Health::Hanging];
+                let healths = [Health::Good, self.working, Health::Failing, Health::Hanging];
                 world.hosts[host].disk.health = world.pick(&healths);
             }
-            _ => self.edit(host, other),
+            _ => return self.edit(host, other),
         }
+        Ok(())
     }
 
-    fn edit(&mut self, editor: usize, target: usize) {
+    /// D6: an edit that is refused changes nothing.
+    fn edit(&mut self, editor: usize, target: usize) -> Verdict {
         let world = &mut self.world;
         let number = self.edits.len() as u16 + 1;
         let setting = match world.random.within(0..=2) {
@@ -163,16 +165,25 @@ impl Run {
         // Either of two overlapping edits may win, so there would be nothing to check.
         let overlaps = |open: &Open| open.target.0 == target && open.setting.is_like(&setting);
         if self.open.values().any(overlaps) {
-            return world.count(Counter::Excused(excuses::OVERLAPPING_EDIT));
+            world.count(Counter::Excused(excuses::OVERLAPPING_EDIT));
+            return Ok(());
         }
         let Some(seen) = world.seen(editor, target) else {
-            return;
+            return Ok(());
         };
         let before = world.site(editor).document().clone();
         let process = world.site(editor).process();
-        let ticket = world
-            .submit(editor, setting.edit(world.id(target)))
-            .unwrap();
+        let ticket = match world.submit(editor, setting.edit(world.id(target))) {
+            Ok(ticket) => ticket,
+            Err(Refusal::NoDisk)
+                if matches!(setting, Setting::Delay(_))
+                    && world.site(editor).document().digest() == before.digest() =>
+            {
+                world.count(Counter::RefusedEdits);
+                return Ok(());
+            }
+            Err(refusal) => return Err(("D6", format!("{setting:?} is refused: {refusal}"))),
+        };
         let fields = world
             .site(editor)
             .document()
@@ -187,13 +198,16 @@ impl Run {
         };
         self.open.insert(ticket, open);
         self.edits.push((target, setting));
+        Ok(())
     }
 
     /// D1: an edit that is confirmed as stored is on a disk. D2: one that is confirmed as applied has reached its running speaker.
+    /// D6: one that no disk has taken stays in force.
     fn check_confirmations(&mut self) -> Verdict {
         let world = &mut self.world;
         while let Some((ticket, confirmation)) = world.done.pop_first() {
-            let open = self.open.remove(&ticket).unwrap();
+            let mut open = self.open.remove(&ticket).unwrap();
+            open.follow_repeat(world);
             let target = world.hosts[open.target.0].process.as_ref();
             let target = target.filter(|target| Some(target.site.process()) == open.target.1);
             if let Some(target) = target.filter(|_| confirmation.is_applied) {
@@ -211,10 +225,13 @@ impl Run {
                 self.stored.push((open, holders));
             }
         }
-        for ticket in &world.unstored {
-            let refused = self.open.remove(ticket);
-            self.refused
-                .extend(refused.into_iter().flat_map(|open| open.fields));
+        while let Some(ticket) = world.unstored.pop_first() {
+            let open = self.open.remove(&ticket).unwrap();
+            let editor = world.hosts[open.editor.0].process.as_ref();
+            if editor.is_some_and(|editor| !open.is_in(editor.site.document())) {
+                return Err(("D6", format!("{:?} was taken back", open.setting)));
+            }
+            world.count(Counter::UnstoredEdits);
         }
         self.open.retain(|_, open| {
             let editor = world.hosts[open.editor.0].process.as_ref();
@@ -313,14 +330,6 @@ impl Run {
             if !(self.world.hosts[target].is_resident && running.contains(&target)) {
                 continue;
             }
-            let document = self.world.site(*holder).document();
-            let is_taken_back = |(key, refused): &(Key, Field)| {
-                let mut stamp = refused.stamp;
-                stamp.author.0 += 1;
-                open.fields.iter().any(|(own, _)| own == key)
-                    && document.field(key).is_some_and(|now| now.stamp == stamp)
-            };
-            let is_overruled = self.refused.iter().any(is_taken_back);
             let rivals = self
                 .edits
                 .iter()
@@ -329,11 +338,7 @@ impl Run {
                 rivals.clone().position(|(_, setting)| is_it(setting))
             };
             let shown = position(&|setting| setting.is_in(self.world.settings(target)));
-            if shown.is_none() && is_overruled {
-                self.world
-                    .count(Counter::Excused(excuses::REFUSED_EDIT_WINS));
-            } else if Some(shown.ok_or_else(lost)?) < position(&|setting| *setting == open.setting)
-            {
+            if Some(shown.ok_or_else(lost)?) < position(&|setting| *setting == open.setting) {
                 self.world
                     .count(Counter::Excused(excuses::EARLIER_EDIT_WINS));
             }
@@ -343,6 +348,23 @@ impl Run {
 }
 
 impl Open {
+    /// Takes the stamps with which the editor has repeated this edit. They are lower if a late read of its file has replaced its document.
+    fn follow_repeat(&mut self, world: &World) {
+        let Some(editor) = &world.hosts[self.editor.0].process else {
+            return;
+        };
+        for (key, own) in &mut self.fields {
+            let is_repeat = |new: &&Field| {
+                new.stamp < own.stamp
+                    && new.stamp.author == own.stamp.author
+                    && new.value == own.value
+            };
+            if let Some(new) = editor.site.document().field(key).filter(is_repeat) {
+                *own = new.clone();
+            }
+        }
+    }
+
     /// The hosts that have this edit on their disks.
     fn holders(&self, world: &World) -> Vec<usize> {
         let has_it = |host: &usize| self.is_in(&world.hosts[*host].disk.document());
@@ -409,6 +431,8 @@ fn nodes_converge_and_keep_confirmed_edits_whatever_fails() {
     let coverage = [
         Counter::AppliedEdits,
         Counter::StoredEdits,
+        Counter::UnstoredEdits,
+        Counter::RefusedEdits,
         Counter::Partitions,
         Counter::TornWrites,
         Counter::FailedWrites,

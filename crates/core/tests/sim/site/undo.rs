@@ -78,15 +78,27 @@ fn removed_room_comes_back_with_its_settings() {
 }
 
 #[test]
-fn history_keeps_the_latest_fifty_changes_on_every_node() {
+fn history_keeps_the_latest_hundred_changes_on_every_node() {
     let mut world = World::of(&["bar", "hall"]);
     world.network.apart.insert(0);
-    for number in 0..80 {
+    for number in 0..120 {
         world.edit(number % 2, Edit::SiteName(Some(number.to_string())));
     }
     world.network.apart.clear();
     world.wait(30 * SECOND, World::has_converged);
-    assert_eq!(world.site(0).document().rows("history").len(), 50);
+    assert_eq!(world.site(0).document().rows("history").len(), 100);
+}
+
+#[test]
+fn fifty_changes_are_undone_one_after_the_other() {
+    let mut world = World::of(&["bar"]);
+    for number in 0..=120 {
+        world.edit(0, Edit::SiteName(Some(number.to_string())));
+    }
+    for _ in 0..50 {
+        undo(&mut world, 0).unwrap();
+    }
+    assert_eq!(world.site(0).view().name.unwrap(), "70");
 }
 
 #[test]

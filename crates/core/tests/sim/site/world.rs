@@ -34,6 +34,8 @@ pub(super) enum Counter {
     Partitions,
     AppliedEdits,
     StoredEdits,
+    UnstoredEdits,
+    RefusedEdits,
     Writes,
     FailedWrites,
     TornWrites,
@@ -45,6 +47,8 @@ pub(super) enum Counter {
     Excused(Excuse),
 }
 const HANGS_AFTER_US: u64 = 10 * SECOND;
+/// The least time that a slow disk takes for a job.
+const SLOW_JOB_US: u64 = 6 * SECOND;
 
 /// A computer.
 pub(super) struct Host {
@@ -89,10 +93,8 @@ pub(super) struct World {
     pub(super) random: Random,
     /// The confirmations, by ticket.
     pub(super) done: BTreeMap<u64, Confirmation>,
-    /// The tickets of the edits that no disk has taken.
+    /// The tickets of the edits that were reported as in force but not stored.
     pub(super) unstored: BTreeSet<u64>,
-    /// The tickets of the edits that have lost to a simultaneous one.
-    pub(super) overruled: BTreeSet<u64>,
     /// Event counters, by name.
     pub(super) counts: BTreeMap<Counter, u64>,
     /// Pending events, each addressed to one process of one host.
@@ -110,7 +112,6 @@ impl World {
             random: Random::new(seed),
             done: BTreeMap::new(),
             unstored: BTreeSet::new(),
-            overruled: BTreeSet::new(),
             counts: BTreeMap::new(),
             events: BTreeMap::new(),
             serial: 0,
@@ -402,7 +403,6 @@ impl World {
                     process.as_mut().unwrap().replaced.push(replacement);
                 }
                 Output::Unstored(ticket) => _ = self.unstored.insert(ticket),
-                Output::Overruled(ticket) => _ = self.overruled.insert(ticket),
                 Output::GivenUp(..) => *backups += 1,
                 Output::Done(ticket, confirmation) => {
                     assert!(self.done.insert(ticket, confirmation).is_none());
@@ -412,6 +412,11 @@ impl World {
     }
 
     fn finish_job(&mut self, host: usize) {
+        let Disk { health, job, .. } = &self.hosts[host].disk;
+        let is_recent = |(_, began_us): &(Job, u64)| self.now_us < began_us + SLOW_JOB_US;
+        if *health == Health::Slow && job.as_ref().is_some_and(is_recent) {
+            return;
+        }
         match self.hosts[host].disk.finish(&mut self.random) {
             Some(Outcome::Read(contents)) => self.read(host, &contents),
             Some(Outcome::Written(has_succeeded)) => {

@@ -161,6 +161,11 @@ pub fn make_private_folder(path: &Path) -> io::Result<()> {
     std::fs::set_permissions(path, PermissionsExt::from_mode(0o700))
 }
 
+/// Whether other users may enter a folder that exists.
+pub fn is_open_to_others(folder: &Path) -> bool {
+    std::fs::metadata(folder).is_ok_and(|folder| folder.permissions().mode() & 0o011 != 0)
+}
+
 /// Creates a temporary file for this process. Also returns a path by which it can be reopened for as long as it is open.
 pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     let file = private().open(path)?;

@@ -138,6 +138,11 @@ pub fn make_private_folder(path: &Path) -> io::Result<()> {
     std::fs::create_dir_all(path)
 }
 
+/// Whether other users may enter a folder. The permissions that it inherits within a user's profile admit none.
+pub fn is_open_to_others(_folder: &Path) -> bool {
+    false
+}
+
 /// Creates a file that is deleted when its last handle closes. Also returns a path by which it can be reopened until then.
 pub fn create_temporary(path: &Path) -> io::Result<(File, PathBuf)> {
     let file = private()

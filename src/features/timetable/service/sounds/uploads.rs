@@ -9,7 +9,7 @@ use crate::api::error::RequestError;
 use crate::api::fields::ms_of;
 use crate::api::request::{Call, Reply};
 use crate::features::timetable::request::{AddSound, AddedSound};
-use lanradio_core::site::{Change, Guard, Site};
+use lanradio_core::site::{Change, Guard, Refusal, Site};
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Sound, Timetable};
 use lanradio_wire::time::Instant;
@@ -149,7 +149,7 @@ impl Uploads {
         });
     }
 
-    /// Answers the listed uploads once they are safe, or have waited long enough. The site limits the wait for a disk.
+    /// Answers the listed uploads once they are safe, or have waited long enough. They wait for a disk as long as the site does.
     pub(in super::super) fn answer_safe(&mut self, sounds: &Sounds, site: &Site, now: Instant) {
         self.awaits_disk = site.awaits_disk();
         if self.awaits_disk {
@@ -157,16 +157,15 @@ impl Uploads {
         }
         let is_due = |upload: &mut Listed| now >= upload.deadline || are_safe(sounds, site);
         for upload in self.listed.extract_if(.., is_due) {
-            if upload
-                .sound
-                .is_none_or(|sound| sounds.table.sounds.contains(&sound))
-            {
-                upload.reply.send(Ok(sounds.unstored()));
+            let is_replaced = |sound: Sound| !sounds.table.sounds.contains(&sound);
+            let result = if site.has_unstored_change() {
+                Err(RequestError::NotStored)
+            } else if upload.sound.is_some_and(is_replaced) {
+                Err(Refusal::Stale("changed that sound".into()).into())
             } else {
-                let why =
-                    "the sound was not added, because no disk has taken it; see lanradio status";
-                upload.reply.refuse(RequestError::System(why.into()));
-            }
+                Ok(sounds.unstored())
+            };
+            upload.reply.send(result);
         }
     }
 
