@@ -137,7 +137,7 @@ fn add(args: &RuleArgs, common: &CommonArgs, source: Sources<'_>) -> Result<Task
             .map(|file| name(file).unwrap_or_default()),
         ..arguments.clone()
     };
-    checked.to_rules().map_err(|error| error.to_string())?;
+    checked.to_rule().map_err(|error| error.to_string())?;
     Ok(Task::Add(Box::new(arguments)))
 }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { byKindOfDay, formatWhen, parseWeekdays, parseWhen, whenInWords } from '../model/timetable/when.js';
+import { byKindOfDay, formatWhen, parseWeekdays, parseWhen, specialDates, whenInWords } from '../model/timetable/when.js';
 
 test('a range of weekdays may cross the weekend', () => {
   assert.deepEqual(parseWeekdays('sat-mon,wed'), ['mon', 'wed', 'sat', 'sun']);
@@ -15,6 +15,23 @@ test('a rule passes through the form unchanged', () => {
     const when = parseWhen(text);
     assert.equal(when && formatWhen(when), text);
   }
+});
+
+test('dates can be limited to normal days', () => {
+  const text = 'normal 2027-12-01..2027-12-26 08:00-23:00';
+  const when = parseWhen(text);
+  assert.equal(when && formatWhen(when), text);
+});
+
+test('the special dates of a range follow the shortest assignment', () => {
+  const special = [
+    { days: 'mon', type: 'holiday' },
+    { days: '2027-12-19..2027-12-21', type: 'normal' },
+    { days: '2027-12-21', type: 'short' },
+    { days: '2027-12-25..2028-01-02', type: 'holiday' },
+  ];
+  assert.deepEqual(specialDates({ from: '2027-12-12', to: '2027-12-25' }, special), ['2027-12-13', '2027-12-21', '2027-12-25']);
+  assert.deepEqual(specialDates({ from: '2027-12-25', to: '' }, special), []);
 });
 
 test('an interval is given in minutes', () => {

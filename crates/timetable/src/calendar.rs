@@ -38,6 +38,15 @@ impl Calendar {
         (day_type, decisive)
     }
 
+    /// Those dates of a range that are not normal days, each with its type.
+    pub fn special_dates(&self, range: Days) -> Vec<(Date, &DayType)> {
+        let decided = deciding(self.special.iter(), range.dates().collect());
+        let types = decided.into_iter().map(|(date, day)| (date, &day.day_type));
+        types
+            .filter(|(_, day_type)| !day_type.is_normal())
+            .collect()
+    }
+
     /// Whether no bell rings on a date.
     pub fn is_silent(&self, date: Date) -> bool {
         self.silent.contains(&date)

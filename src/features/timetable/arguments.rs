@@ -24,7 +24,7 @@ pub(crate) struct RuleFields {
     /// What `play` names: `playlist`, `radio`, `folder`, `album`, `artist`, `genre`, `year` or `song`. By default, the node works that out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) play_kind: Option<String>,
-    /// The volume, in per cent.
+    /// The volume, in per cent: alone, or for the rule's music.
     pub(crate) volume: Option<u16>,
     /// How long the music takes to rise from silence, or a volume alone to arrive: up to an hour, as in `45s` or `2m`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -44,11 +44,11 @@ pub(crate) struct RuleFields {
 }
 
 impl RuleFields {
-    /// Builds the rule that these fields describe, or two rules if they have both music and a volume.
+    /// Builds the rule that these fields describe.
     ///
     /// # Errors
     /// If they describe no valid rule.
-    pub(crate) fn to_rules(&self) -> Result<Vec<Rule>, RequestError> {
+    pub(crate) fn to_rule(&self) -> Result<Rule, RequestError> {
         let when: When = self.when.parse()?;
         let station = self.station.as_deref().map(|name| match name.trim() {
             "-" | "–" => "",
@@ -77,13 +77,13 @@ impl RuleFields {
                 None => rule(action, station).with_typed_kind(),
             }
         };
-        let rules = match (&self.announce, &self.play, self.volume) {
-            (Some(sound), None, None) => vec![rule(Action::Announce(sound.trim().into()), station)],
-            (None, Some(music), None) => vec![play(music)],
-            (None, None, Some(percent)) => vec![rule(Action::Volume(percent), station)],
-            (None, Some(music), Some(percent)) => {
-                vec![play(music), play(music).with_volume(percent)]
-            }
+        let rule = match (&self.announce, &self.play, self.volume) {
+            (Some(sound), None, None) => rule(Action::Announce(sound.trim().into()), station),
+            (None, Some(music), music_volume) => Rule {
+                music_volume,
+                ..play(music)
+            },
+            (None, None, Some(percent)) => rule(Action::Volume(percent), station),
             (None, None, None) => {
                 return Err(invalid("a rule needs one of announce, play and volume"));
             }
@@ -93,8 +93,8 @@ impl RuleFields {
                 ));
             }
         };
-        rules.iter().try_for_each(Rule::check)?;
-        Ok(rules)
+        rule.check()?;
+        Ok(rule)
     }
 }
 

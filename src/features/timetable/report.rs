@@ -83,14 +83,14 @@ pub(crate) struct Rule {
     pub(crate) id: String,
     /// Its days and times.
     pub(crate) when: String,
-    /// Its sound, if it is a bell. A rule has only one of `announce`, `play` and `volume`.
+    /// Its sound, if it is a bell. A bell has neither `play` nor `volume`.
     pub(crate) announce: Option<String>,
     /// Its music.
     pub(crate) play: Option<String>,
     /// What `play` names, if that is known: `playlist`, `radio`, `folder`, `album`, `artist`, `genre`, `year` or `song`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) play_kind: Option<String>,
-    /// Its volume, in per cent.
+    /// Its volume, in per cent: alone, or for its music.
     pub(crate) volume: Option<u16>,
     /// How long its music takes to rise from silence, or its volume to arrive, as in `45s` or `2m`; left out if it has no ramp.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -314,6 +314,7 @@ impl Rule {
         let mut shown = Rule {
             id: rule.id.to_string(),
             when: rule.when.to_string(),
+            volume: rule.volume(),
             ramp: rule.ramp.map(|ramp| ramp.to_string()),
             rooms: rule.rooms.clone(),
             station: rule.station.clone(),
@@ -328,7 +329,7 @@ impl Rule {
                 shown.play_kind = rule.music_kind.map(|kind| kind.to_string());
                 shown.shuffle = *shuffle;
             }
-            Action::Volume(percent) => shown.volume = Some(*percent),
+            Action::Volume(_) => {}
         }
         shown
     }

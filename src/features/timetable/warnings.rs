@@ -3,7 +3,7 @@
 use super::situation::Situation;
 use crate::reporting::monitor::problem::list;
 use lanradio_sys::terminal::sanitize;
-use lanradio_timetable::{DayType, Rule, RuleId, Times, Timetable};
+use lanradio_timetable::{DayType, Days, Rule, RuleId, Times, Timetable};
 
 /// A warning about a new rule whose effect may surprise its author.
 pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> {
@@ -41,6 +41,25 @@ pub(crate) fn of_new_rule(situation: &Situation, rule: &Rule) -> Option<String> 
     (is_state && has_passed).then(|| {
         "its time has passed today, so it applies at once unless a later rule holds".into()
     })
+}
+
+/// Warns of music for a range of dates that has special days, because it plays on those too.
+pub(crate) fn of_special_days(table: &Timetable, rule: &Rule) -> Option<String> {
+    let days = rule.when.days();
+    let is_range = matches!(days, Days::Dates(first, last) if first < last);
+    if !is_range || rule.music().is_none() || rule.when.day_type().is_some() {
+        return None;
+    }
+    let special = table.calendar.special_dates(days);
+    let (date, day_type) = special.first()?;
+    let which = match special.len() {
+        1 => "the special day".into(),
+        count => format!("{count} special days, of which the first is"),
+    };
+    Some(format!(
+        "this also plays on {which} {date} ({day_type}); to play on normal days only, replace it with a rule for \"normal {}\"",
+        rule.when
+    ))
 }
 
 /// Explains why none of these rules is due within a year.

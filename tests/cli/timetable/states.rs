@@ -147,7 +147,7 @@ fn a_named_station_starts_once_its_library_is_there_and_stays_stopped() {
 
 #[test]
 #[ignore = "slow"]
-fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume() {
+fn manual_volume_survives_a_restart_and_the_end_of_the_span() {
     let studio = studio();
     let volume = || {
         let site = json(&studio, "/api/v1/site");
@@ -176,12 +176,12 @@ fn manual_volume_survives_a_restart_and_the_span_end_restores_the_earlier_volume
     let hall = main_room(&studio, "--resident");
     hall.wait_nth_event("stats", 4);
     assert_eq!(volume(), (Some(45), false));
-    post(&studio, "schedule/try", &json!({ "rule": id }));
-    wait_until("the rule's volume", || volume() == (Some(30), false));
 
     end_soon(&studio, &id, rule);
     assert_eq!(hall.wait_event("scheduled")["edge"], "end");
-    assert_eq!(volume(), (Some(70), false));
+    assert_eq!(volume(), (Some(45), false));
+    post(&studio, "schedule/try", &json!({ "rule": id }));
+    wait_until("the rule's volume", || volume() == (Some(30), false));
 }
 
 #[test]

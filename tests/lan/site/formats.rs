@@ -53,10 +53,9 @@ const SITE_SINCE_FORMAT_4: [(&str, &str); 4] = [
 const SITE_SINCE_FORMAT_5: [(&str, &str); 1] = [("rooms --json", r#""unicast":true"#)];
 /// What format 6 adds to the site's document: the guests' networks.
 const SITE_SINCE_FORMAT_6: [(&str, &str); 1] = [("rooms --json", "10.88.0.0/24")];
-/// What format 7 adds to the rules: music for one room, with a ramp and a volume.
-const RULES_SINCE_FORMAT_7: [(&str, &str); 3] = [
-    ("schedule --json", r#""ramp":"2m""#),
-    ("schedule --json", r#""volume":15"#),
+/// What format 7 adds to the rules: music for one room, with a ramp, and a second rule for its volume, which is joined to it.
+const RULES_SINCE_FORMAT_7: [(&str, &str); 2] = [
+    ("schedule --json", r#""volume":15,"ramp":"2m""#),
     (
         "schedule --json",
         r#""rooms":["Terrace"],"station":null,"label":"Breakfast""#,

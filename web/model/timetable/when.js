@@ -2,17 +2,20 @@
 //
 // The node parses and checks it. This module reads only what the node writes, and gives up on anything that the form cannot express.
 
-import { fullDate } from './dates.js';
+import { addDays, fullDate, isDate } from './dates.js';
 
 /**
- * `from` and `to` count if `hasDates`, and otherwise `type` and `weekdays`. `every` is in minutes. Unused times are empty.
- * @typedef {{ hasDates: boolean, type: string, weekdays: string[], from: string, to: string, start: string, end: string,
- *   every: string }} When
+ * `from`, `to` and `isNormalOnly` count if `hasDates`, and otherwise `type` and `weekdays`. `every` is in minutes. Unused times are empty.
+ * @typedef {{ hasDates: boolean, type: string, weekdays: string[], from: string, to: string, isNormalOnly: boolean,
+ *   start: string, end: string, every: string }} When
  */
 
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 /** The day type of rules that run on every kind of day. */
 export const ANY = 'any';
+const NORMAL = 'normal';
+/** How many dates of a range are searched for special days. */
+const MAX_SEARCHED_DATES = 366;
 
 const TIME = String.raw`\d\d:\d\d(?::\d\d)?`;
 const WHEN = new RegExp(`^(?:(.+) )?(${TIME})(?:-(${TIME})(?: every (.+))?)?$`);
@@ -63,16 +66,41 @@ export function parseWhen(text) {
   const { type, days = 'daily', start, end, interval } = splitWhen(text);
   const dates = parseDates(days);
   const [isInMinutes, hours = 0, minutes = 0] = interval.match(/^(?:(\d+)h)?(?:(\d+)m)?$/) ?? [];
-  if (!start || type.includes(' ') || (dates && type) || isInMinutes === undefined) return null;
+  const isNormalOnly = Boolean(dates) && type === NORMAL;
+  if (!start || type.includes(' ') || (dates && type && !isNormalOnly) || isInMinutes === undefined) return null;
   const every = String(Number(hours) * 60 + Number(minutes) || '');
-  return { hasDates: Boolean(dates), type, weekdays: parseWeekdays(days) ?? WEEKDAYS, from: '', to: '', ...dates, start, end, every };
+  const weekdays = parseWeekdays(days) ?? WEEKDAYS;
+  return { hasDates: Boolean(dates), type: dates ? '' : type, weekdays, from: '', to: '', ...dates, isNormalOnly, start, end, every };
 }
 
 /** @param {When} when */
 export function formatWhen(when) {
   const { hasDates, type, weekdays, start, end, every } = when;
-  const days = hasDates ? [formatDates(when)] : [type, weekdays.length === WEEKDAYS.length ? 'daily' : weekdays.join()];
+  const dates = [when.isNormalOnly && NORMAL, formatDates(when)];
+  const days = hasDates ? dates : [type, weekdays.length === WEEKDAYS.length ? 'daily' : weekdays.join()];
   return [...days, end ? `${start}-${end}` : start, every && `every ${every}m`].filter(Boolean).join(' ');
+}
+
+/**
+ * The dates of a range that are not normal days. The shortest range that covers a date decides its type, and any range beats a weekday.
+ * @param {{ from: string, to: string }} range
+ * @param {{ days: string, type: string }[]} specialDays
+ */
+export function specialDates({ from, to }, specialDays) {
+  if (!isDate(from) || !isDate(to) || to <= from) return [];
+  const assignments = specialDays.map(({ days, type }) => {
+    const range = parseDates(days);
+    const [first, last] = range ? [range.from, range.to || range.from] : [from, to];
+    const length = range ? Date.parse(last) - Date.parse(first) : Number.MAX_SAFE_INTEGER;
+    return { type, first, last, length, weekdays: parseWeekdays(days) ?? WEEKDAYS };
+  });
+  assignments.sort((one, other) => one.length - other.length);
+  const isSpecial = (/** @type {string} */ date) => {
+    const weekday = WEEKDAYS[(new Date(date).getUTCDay() + 6) % 7];
+    const deciding = assignments.find(({ first, last, weekdays }) => first <= date && date <= last && weekdays.includes(weekday));
+    return deciding !== undefined && deciding.type !== NORMAL;
+  };
+  return Array.from({ length: MAX_SEARCHED_DATES }, (_, day) => addDays(from, day)).filter(date => date <= to && isSpecial(date));
 }
 
 /**

@@ -6,9 +6,10 @@
 
 import { roomsOn, stationName } from '../../model/stations.js';
 import { state } from '../../model/store.js';
-import { isSameName } from '../../model/text.js';
+import { count, isSameName } from '../../model/text.js';
+import { fullDate } from '../../model/timetable/dates.js';
 import { addRule, changeRule, dayTypesOf, fieldsOf, readSchedule } from '../../model/timetable/schedule.js';
-import { ANY, capital, formatWhen, parseWhen, typeName } from '../../model/timetable/when.js';
+import { ANY, capital, formatWhen, parseWhen, specialDates, typeName } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
 import { checkbox, input, select, useFields } from '../fields.js';
 import { button } from '../parts.js';
@@ -155,6 +156,22 @@ function dayFields(draft, set, types) {
 }
 
 /**
+ * Dates apply whatever their type, so music for a range would play on the days on which a café is closed.
+ * @param {Draft} draft
+ * @param {Setter} set
+ * @param {Schedule} schedule
+ */
+function specialDayFields(draft, set, schedule) {
+  if (!draft.hasDates) return null;
+  const choice = checkbox('Only on normal days', draft.isNormalOnly, isNormalOnly => set({ isNormalOnly }));
+  const dates = draft.kind === 'play' ? specialDates(draft, schedule.special_days) : [];
+  if (!dates.length) return draft.isNormalOnly && choice;
+  const effect = draft.isNormalOnly ? 'does not play' : 'also plays';
+  const hint = `The music ${effect} on ${count(dates.length, 'special day')} among these dates, starting with ${fullDate(dates[0])}.`;
+  return [choice, html`<p class="hint" role="status">${hint}</p>`];
+}
+
+/**
  * @param {Draft} draft
  * @param {Setter} set
  * @param {string[]} initialRooms They stay on offer even if the site has no such rooms.
@@ -213,7 +230,11 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
     )}
     ${
       text === null
-        ? [timeFields(draft, set, /:\d\d:/.test(initial.when)), dayFields(draft, set, dayTypesOf(schedule))]
+        ? [
+            timeFields(draft, set, /:\d\d:/.test(initial.when)),
+            dayFields(draft, set, dayTypesOf(schedule)),
+            specialDayFields(draft, set, schedule),
+          ]
         : input('Days and times, such as “sat 10:00-18:00 every 90s”', text, text => set({ text }), {
             name: 'when',
             required: true,
@@ -241,14 +262,12 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
     }
     ${placeFields(draft, set, initial.rooms)}
     ${
-      // The volume becomes a rule of its own, which is edited separately.
       kind === 'play' &&
-      revision === undefined &&
       input('Volume, in per cent (optional)', draft.musicPercent, musicPercent => set({ musicPercent }), {
         name: 'music-volume',
         type: 'number',
         min: 0,
-        max: 100,
+        max: Math.max(100, initial.volume ?? 0),
       })
     }
     ${kind !== 'announce' && select(kind === 'play' ? 'Fade in' : 'Fade', draft.ramp, ramp => set({ ramp }), 'ramp', RAMPS)}

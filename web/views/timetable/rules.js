@@ -25,7 +25,8 @@ const MANY = 12;
 export function detailsOf(rule, until) {
   const { rooms, station } = rule;
   const place = rooms.length ? `in ${rooms.map(roomName).join(', ')}` : station !== null && `on ${stationName(station)}`;
-  return [actionInWords(rule), place, until, rule.ramp && `with a fade of ${rule.ramp}`].filter(Boolean).join(' ');
+  const volume = rule.play !== null && rule.volume !== null && `at ${rule.volume} %`;
+  return [actionInWords(rule), volume, place, until, rule.ramp && `with a fade of ${rule.ramp}`].filter(Boolean).join(' ');
 }
 
 /** @param {Rule} rule */

@@ -1,5 +1,6 @@
 //! This node's own speaker: it follows its row of the document, and a resident one keeps that row up to date.
 
+use super::Site;
 use super::document::{Changes, Document};
 use super::schema::{Flags, MUTED, RoomTunings, Row, Settings, VOLUME};
 use lanradio_wire::NodeId;
@@ -31,6 +32,19 @@ pub(super) struct OwnSpeaker {
     applied: [Option<Stamp>; 2],
     /// The volume was chosen here, and the document may not have it.
     is_volume_unrecorded: bool,
+}
+
+impl Site {
+    /// The volume of this node's speaker before any limit, in per cent.
+    pub fn own_volume(&self) -> Option<u16> {
+        Some(self.speaker.as_ref()?.volume.percent)
+    }
+
+    /// A number for the edit by which a person has set the stored volume of this node's speaker, if one has.
+    pub fn own_volume_edit(&self) -> Option<u64> {
+        let row = self.speaker.as_ref()?.row(&self.document);
+        Some(row.volume_edit()?.counter)
+    }
 }
 
 impl OwnSpeaker {

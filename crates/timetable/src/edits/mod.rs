@@ -107,12 +107,16 @@ impl Edit {
         now: Option<Timestamp>,
         seed: u64,
     ) -> Result<Effect, Refusal> {
+        let rows = RuleRows::of(document);
+        let may_have_pairs = table.rules.iter().any(|rule| rule.music_volume.is_some());
+        let pairs = may_have_pairs.then(|| rows.rules().1);
         let mut editor = Editor {
             table,
             document,
             now,
             seed,
-            rows: RuleRows::of(document),
+            rows,
+            pairs: pairs.unwrap_or_default(),
             changes: BTreeMap::new(),
             effect: Effect {
                 what: self.describe(table),
@@ -190,6 +194,8 @@ struct Editor<'a> {
     now: Option<Timestamp>,
     seed: u64,
     rows: RuleRows<'a>,
+    /// The second row of each rule that is stored as a pair.
+    pairs: BTreeMap<u32, u32>,
     changes: BTreeMap<Key, Option<Value>>,
     effect: Effect,
 }
@@ -221,7 +227,8 @@ impl<'a> Editor<'a> {
         let mut freed = BTreeSet::from_iter(removed.iter().map(|old| old.id.0));
         if replace == Replace::All {
             let rows = RULES.texts(self.document).into_iter().map(|(row, _)| row);
-            let readable = BTreeSet::from_iter(self.table.rules.iter().map(|old| old.id.0));
+            let mut readable = BTreeSet::from_iter(self.table.rules.iter().map(|old| old.id.0));
+            readable.extend(self.pairs.values());
             freed.extend(rows.filter(|row| !readable.contains(row)));
         }
         for (old, rule) in successors(removed, &mut new) {
@@ -264,11 +271,18 @@ impl<'a> Editor<'a> {
     fn change_rule(&mut self, old: &Rule, new: Rule, meant: Option<&str>) -> Result<(), Refusal> {
         let changed = old.changed_to(new, self.now);
         self.changes.extend(self.rows.change(old, &changed, meant)?);
-        Ok(())
+        self.empty_second_row(old.id.0)
     }
 
     fn replace_rule(&mut self, row: u32, rule: Option<&Rule>) -> Result<(), Refusal> {
         self.changes.extend(self.rows.replace(row, rule)?);
+        self.empty_second_row(row)
+    }
+
+    fn empty_second_row(&mut self, row: u32) -> Result<(), Refusal> {
+        if let Some(second) = self.pairs.get(&row) {
+            self.changes.extend(self.rows.replace(*second, None)?);
+        }
         Ok(())
     }
 

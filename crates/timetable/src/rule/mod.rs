@@ -1,6 +1,7 @@
 //! A rule of the timetable: what happens, when and where.
 
 mod music_kind;
+mod pairs;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -21,6 +22,7 @@ use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{MAX_VALUE_BYTES, SpeakerId};
 pub use music_kind::MusicKind;
+pub(crate) use pairs::join_pairs;
 
 /// The longest label of a rule or a special day.
 pub const MAX_LABEL_BYTES: usize = 100;
@@ -46,6 +48,8 @@ pub struct Rule {
     pub action: Action,
     /// What its music names, if that is known. It is not part of the action, whose hash must be the same as in release 0.1.2.
     pub music_kind: Option<MusicKind>,
+    /// The volume of the rooms that play its music, in per cent. Like the kind, it is not part of the action.
+    pub music_volume: Option<u16>,
     /// How long its music takes to rise from silence, or its volume to arrive.
     pub ramp: Option<Length>,
     /// The names or IDs of the rooms that it addresses. If empty, it addresses the rooms on `station`, or else all rooms.
@@ -105,6 +109,12 @@ struct Stored {
     kind: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     ramp: Option<Length>,
+    /// The volume of the rule's music.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    volume: Option<u16>,
+    /// Marks a volume rule that is not half of a pair, however much it resembles a music rule.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    separate: bool,
 }
 
 impl Rule {
@@ -115,6 +125,7 @@ impl Rule {
             when,
             action,
             music_kind: None,
+            music_volume: None,
             ramp: None,
             rooms: Vec::new(),
             station: None,
@@ -217,29 +228,23 @@ impl Rule {
         self
     }
 
-    /// The rule that sets the volume of the rooms which play this rule's music.
-    #[must_use]
-    pub fn with_volume(&self, percent: u16) -> Rule {
-        Rule {
-            action: Action::Volume(percent),
-            music_kind: None,
-            ramp: None,
-            station: self
-                .station
-                .clone()
-                .or(self.rooms.is_empty().then(String::new)),
-            ..self.clone()
+    /// The volume that it sets, alone or with its music.
+    pub fn volume(&self) -> Option<u16> {
+        match self.action {
+            Action::Volume(percent) => Some(percent),
+            _ => self.music_volume,
         }
     }
 
-    /// The parts that determine the rule's effect: its times, action, ramp, rooms and station.
-    pub(crate) fn meaning(&self) -> (&When, &Action, Option<Length>, &[String], Option<&str>) {
+    /// The parts that determine the rule's effect: its times, action, volume, ramp, rooms and station.
+    pub(crate) fn meaning(&self) -> impl Ord {
         (
             &self.when,
             &self.action,
+            self.music_volume,
             self.ramp,
             &self.rooms,
-            self.station.as_deref(),
+            &self.station,
         )
     }
 
@@ -278,10 +283,14 @@ impl Rule {
             sound_row,
             ramp: rule.ramp,
             kind: rule.music_kind.map(|kind| kind.as_str().into()),
+            volume: rule.music_volume,
+            separate: matches!(self.action, Action::Volume(_)),
         };
         let text = serde_json::to_string(&stored).unwrap_or_default();
-        // A rule that release 0.1.2 has stored may leave no room for the row.
-        if text.len() > MAX_VALUE_BYTES && stored.sound_row.take().is_some() {
+        // A rule that an earlier release has stored may leave no room for these.
+        if text.len() > MAX_VALUE_BYTES {
+            stored.sound_row = None;
+            stored.separate = false;
             return serde_json::to_string(&stored).unwrap_or_default();
         }
         text
@@ -306,6 +315,7 @@ impl Rule {
             when: stored.when,
             music_kind: kind.filter(|_| matches!(stored.action, Action::Play { .. })),
             action: stored.action,
+            music_volume: stored.volume,
             ramp: stored.ramp,
             rooms: stored.rooms,
             station: stored.station,
@@ -315,6 +325,11 @@ impl Rule {
             scheduled_since: stored.scheduled_us.and_then(time),
         };
         rule.check_parts().is_ok().then_some(rule)
+    }
+
+    /// Whether a stored rule is known not to be half of a pair.
+    pub(crate) fn is_stored_as_separate(text: &str) -> bool {
+        serde_json::from_str(text).is_ok_and(|stored: Stored| stored.separate)
     }
 
     pub(crate) fn check_parts(&self) -> Result<(), Refusal> {
@@ -342,6 +357,10 @@ impl Rule {
             (Action::Play { music, .. }, _) => check_name("the music", music, MAX_MUSIC_BYTES)?,
             (Action::Volume(percent), _) => check_volume(*percent)?,
         }
+        if self.music_volume.is_some() && self.music().is_none() {
+            return invalid("only a rule that plays music can have a volume for its music");
+        }
+        self.music_volume.map_or(Ok(()), check_volume)?;
         if self.ramp.is_some() && self.sound().is_some() {
             return invalid("a sound cannot have a ramp; only music or a volume can");
         }
@@ -396,6 +415,11 @@ impl fmt::Display for RuleId {
 /// If it is empty or too long, or has control characters.
 pub fn check_sound_name(name: &str) -> Result<(), Refusal> {
     check_name("a sound's name", name, MAX_SOUND_NAME_BYTES)
+}
+
+/// Whether this is the station of rules for chosen rooms.
+pub(crate) fn is_station_of_rooms(station: &str) -> bool {
+    station.ends_with(OWN_STATION)
 }
 
 pub(crate) fn check_label(label: &str) -> Result<(), Refusal> {

@@ -70,11 +70,12 @@ fn cells(rule: &Rule) -> [String; 14] {
         _ => rule.typed_music(),
     };
     let music = music.unwrap_or_default();
-    let (sound, play, shuffle, volume) = match &rule.action {
-        Action::Announce(sound) => (&**sound, "", "", String::new()),
-        Action::Play { shuffle, .. } => ("", &*music, yes_or_no(*shuffle), String::new()),
-        Action::Volume(percent) => ("", "", "", percent.to_string()),
+    let (sound, play, shuffle) = match &rule.action {
+        Action::Announce(sound) => (&**sound, "", ""),
+        Action::Play { shuffle, .. } => ("", &*music, yes_or_no(*shuffle)),
+        Action::Volume(_) => ("", "", ""),
     };
+    let volume = rule.volume().map(|percent| percent.to_string());
     let rooms = if rule.rooms.is_empty() && rule.station.is_none() && play.is_empty() {
         ALL_ROOMS.to_owned()
     } else {
@@ -94,7 +95,7 @@ fn cells(rule: &Rule) -> [String; 14] {
         sound,
         play,
         shuffle,
-        &volume,
+        &volume.unwrap_or_default(),
         &rooms,
         station,
         &rule.label,

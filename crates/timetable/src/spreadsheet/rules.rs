@@ -15,7 +15,7 @@ use super::table::Table;
 use super::times::Entry;
 use crate::days::DayType;
 use crate::refusal::{Refusal, quoted};
-use crate::rule::{Action, Rule};
+use crate::rule::{Action, Rule, join_pairs};
 use crate::table::{BUILT_IN_SOUNDS, MAX_RULES};
 use crate::when::format_time;
 
@@ -60,7 +60,8 @@ pub(super) fn read(
             break;
         }
     }
-    let rules = without_double_ends(reader.found);
+    let mut rules = without_double_ends(reader.found);
+    join_pairs(&mut rules, |_| true);
     if let Some((line, _)) = rules.get(MAX_RULES) {
         return Err(Refusal::Full(format!(
             "line {line}: the file has more than {MAX_RULES} rules; combine days, as in mon-fri, or use day types instead of dates"
@@ -235,7 +236,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Adds the rule of an entry, or two if it is a period with a bell at either end, or has music and a volume.
+    /// Adds the rule of an entry, or two if it is a period with a bell at either end.
     fn add(&mut self, row: &'a Row, days: &str, entry: &Entry) -> Result<(), String> {
         let action = self.action(row)?;
         let start = format_time(entry.start.time);
@@ -267,16 +268,7 @@ impl<'a> Reader<'a> {
             }
         };
         let rule = self.rule(row, &format!("{days} {times}"), action, &label)?;
-        let percent = self.table.cell(row, &Column::Volume);
-        let has_volume = rule.music().is_some() && !percent.is_empty();
-        let partner = has_volume
-            .then(|| volume(percent))
-            .transpose()?
-            .map(|percent| rule.with_volume(percent));
-        for rule in [rule].into_iter().chain(partner) {
-            rule.check().map_err(|refusal| refusal.to_string())?;
-            self.push(row, rule, false);
-        }
+        self.push(row, rule, false);
         Ok(())
     }
 
@@ -297,6 +289,10 @@ impl<'a> Reader<'a> {
             .map_err(|refusal: Refusal| refusal.to_string())?;
         let mut rule = Rule::new(when, action).with_typed_kind();
         rule.label = label.to_owned();
+        let percent = self.table.cell(row, &Column::Volume);
+        if rule.music().is_some() && !percent.is_empty() {
+            rule.music_volume = Some(volume(percent)?);
+        }
         let ramp = Some(self.table.cell(row, &Column::Ramp)).filter(|cell| !is_blank(cell));
         rule.ramp = ramp
             .map(str::parse)

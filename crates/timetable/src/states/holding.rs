@@ -1,7 +1,7 @@
 //! The state that holds at a given time, which follows from the rules alone.
 //!
 //! The latest start wins, and among simultaneous starts the most specific rule. When its span ends, an earlier span that is still open
-//! holds again, and so does an earlier volume with a single time. Music with a single time never returns, or last night's music would
+//! holds again. Music with a single time never returns, or last night's music would
 //! resume after every closing time.
 
 use std::cmp::Reverse;
@@ -60,11 +60,7 @@ impl State {
 
     /// Whether this state takes the place of a span that has ended. Music with a single time from before the span does not return.
     pub(super) fn holds_after(&self, span: &State) -> bool {
-        match self.action {
-            None => false,
-            Some(Action::Play { .. }) => self.is_span || self.at >= span.at,
-            Some(_) => true,
-        }
+        self.action.is_some() && (self.is_span || self.at >= span.at)
     }
 
     /// Whether the two name different kinds of music. A kind that was unknown, or has been lost, makes no difference.
@@ -88,35 +84,41 @@ impl State {
     }
 }
 
-/// The state at `time` of the rules that `keep` accepts. They must be all for music or all for volume.
+/// The state at `time` of the music rules that `keep` accepts.
 pub(super) fn holding(
     table: &Timetable,
     time: Timestamp,
     keep: &impl Fn(&Rule) -> bool,
 ) -> Option<State> {
+    let mut searches = LOOK_BACK_DAYS.into_iter();
+    searches.find_map(|days| replay(recent(table, time, days, keep), time))
+}
+
+/// The starts of the spans that are open at `time`, and the latest start of a rule with a single time, in order.
+pub(super) fn starts(
+    table: &Timetable,
+    time: Timestamp,
+    keep: &impl Fn(&Rule) -> bool,
+) -> Vec<State> {
     let mut rules = table.rules.iter();
-    let has_lasting = rules.any(|rule| rule.is_enabled && is_lasting(rule) && keep(rule));
-    let mut state = None;
+    let has_single = rules.any(|rule| rule.is_enabled && !is_span(rule) && keep(rule));
+    let mut open: Vec<Occurrence<'_>> = Vec::new();
     for days in LOOK_BACK_DAYS {
-        let after = time.checked_sub(SignedDuration::from_hours(24 * days));
-        let mut occurrences = Vec::from_iter(table.between(after.ok()?, time, keep));
-        occurrences.sort_by_key(|occurrence| {
-            (
-                occurrence.at,
-                occurrence.edge,
-                occurrence.local,
-                precedence(occurrence.rule),
-            )
-        });
-        state = replay(in_force(table, occurrences, time), time);
-        if state
-            .as_ref()
-            .is_some_and(|state| state.action.is_some() || !has_lasting)
-        {
+        open.clear();
+        for one in recent(table, time, days, keep) {
+            open.retain(|other| {
+                other.rule.id != one.rule.id && (is_span(other.rule) || is_span(one.rule))
+            });
+            open.extend((one.edge == Edge::Start).then_some(one));
+        }
+        if !has_single || open.iter().any(|one| !is_span(one.rule)) {
             break;
         }
     }
-    state
+    Vec::from_iter(
+        open.iter()
+            .map(|one| State::new(one.rule, one.edge, one.at, time)),
+    )
 }
 
 /// When the state may change next.
@@ -135,12 +137,27 @@ pub(super) fn is_far_ahead(at: Timestamp, time: Timestamp) -> bool {
     at.duration_since(time) > MAX_AHEAD
 }
 
+/// The occurrences of the last `days` days that are in force, in the order in which they take effect.
+fn recent<'a>(
+    table: &'a Timetable,
+    time: Timestamp,
+    days: i64,
+    keep: &'a impl Fn(&Rule) -> bool,
+) -> Vec<Occurrence<'a>> {
+    let Ok(after) = time.checked_sub(SignedDuration::from_hours(24 * days)) else {
+        return Vec::new();
+    };
+    let mut occurrences = Vec::from_iter(table.between(after, time, keep));
+    occurrences.sort_by_key(|one| (one.at, one.edge, one.local, precedence(one.rule)));
+    in_force(table, occurrences, time)
+}
+
 /// Of the rules that start at the same time, the one with the greatest key wins.
 fn precedence(rule: &Rule) -> impl Ord + use<> {
     let place = match (rule.rooms.len(), &rule.station, &rule.action) {
         (rooms @ 1.., ..) => (0, rooms),
-        (0, Some(_), Action::Volume(_)) => (1, 0),
-        _ => (2, 0),
+        (0, None, Action::Volume(_)) => (2, 0),
+        _ => (1, 0),
     };
     let days = (rule.when.days().breadth(), rule.when.day_type().is_none());
     let length = (!is_span(rule), rule.when.times().length_s());
@@ -182,12 +199,10 @@ fn replay(occurrences: Vec<Occurrence<'_>>, time: Timestamp) -> Option<State> {
         let holder = open.last().map(|holder| holder.id);
         match edge {
             Edge::Start => {
-                open.retain(|other| is_span(other) || is_lasting(other) && is_span(rule));
+                open.retain(|other| is_span(other));
                 open.push(rule);
             }
-            Edge::End => {
-                open.retain(|other| other.id != rule.id && (is_span(other) || is_lasting(other)))
-            }
+            Edge::End => open.retain(|other| other.id != rule.id && is_span(other)),
         }
         match open.last() {
             None => latest = Some((rule, Edge::End, at)),
@@ -206,9 +221,4 @@ fn plausible(at: Option<Timestamp>, time: Timestamp) -> Option<Timestamp> {
 
 fn is_span(rule: &Rule) -> bool {
     matches!(rule.when.times(), Times::Span(..))
-}
-
-/// True if the rule holds again after a span has ended, as a volume with a single time does.
-fn is_lasting(rule: &Rule) -> bool {
-    !is_span(rule) && matches!(rule.action, Action::Volume(_))
 }

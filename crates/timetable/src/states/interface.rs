@@ -39,6 +39,23 @@ impl Ramp {
     };
 }
 
+/// The volume of a node's speaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OwnVolume {
+    /// The volume before any limit.
+    pub percent: u16,
+    /// Identifies the edit by which a person has set this volume, if one has.
+    pub set_by_hand: Option<u64>,
+}
+
+impl OwnVolume {
+    /// The volume of a new room.
+    pub const FULL: OwnVolume = OwnVolume {
+        percent: 100,
+        set_by_hand: None,
+    };
+}
+
 /// What a node knows of its site and its station.
 pub struct Surroundings<'a> {
     /// The node's copy of the document.
@@ -51,6 +68,10 @@ pub struct Surroundings<'a> {
     pub own: (NodeId, &'a Presence),
     /// The process and presence of each other running node.
     pub others: &'a [(NodeId, &'a Presence)],
+    /// The station that the node's room returns to, or would be turned on to.
+    pub usual_station: Option<&'a str>,
+    /// The volume of the node's speaker, if it has one.
+    pub volume: OwnVolume,
     /// True if the node's speaker restores its volume after a restart.
     pub keeps_volume: bool,
     /// True if the node can play from the library.

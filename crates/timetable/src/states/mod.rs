@@ -4,11 +4,12 @@
 //! until the next boundary. `docs/spec/timetable-protocol.md` has the rules.
 //!
 //! * `holding`: the state at a given time; `tracker`: whether it is due; `records`, `source`: what the document remembers
-//! * `room_rules`: which rule holds a room
+//! * `loudness`: how loud a room is; `room_rules`: which music rule holds it
 //! * `volume`, `room_music`: this node's room; `music`: one station; `returns`: the rooms that have left one temporarily
 
 mod holding;
 mod interface;
+mod loudness;
 mod music;
 mod records;
 mod returns;
@@ -29,7 +30,7 @@ use jiff::Timestamp;
 use crate::clock::SiteTime;
 pub use crate::rule::MusicKind;
 use crate::{Action, Rule, RuleId, Timetable};
-pub use interface::{FADE, Failure, Hours, Output, Ramp, Surroundings};
+pub use interface::{FADE, Failure, Hours, Output, OwnVolume, Ramp, Surroundings};
 use lanradio_core::site::Document;
 use lanradio_wire::site::{Key, Value};
 use lanradio_wire::time::Instant;

@@ -23,7 +23,7 @@ pub(super) struct Mark {
     pub(super) at: Timestamp,
     /// The state's id.
     pub(super) id: u64,
-    /// For music, the number of the latest command. For a span of volume, the volume from before it.
+    /// The number of the latest command. In a mark that release 0.2.0 has stored for a speaker, the volume from before its span.
     pub(super) detail: Option<u64>,
     /// The state's rule, if the state is a span. Whoever finds no such span in the rules knows that it has ended.
     pub(super) span: Option<RuleId>,

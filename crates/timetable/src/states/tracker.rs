@@ -1,4 +1,4 @@
-//! The state of one room's volume or one station's music, and whether it has yet to be applied.
+//! The state of the music of one station or room, and whether it has yet to be applied.
 //!
 //! A state is due if it is later than the one that was applied last. Setting the clock back a little therefore does not apply anything
 //! again. Neither does removing a rule, unless that ends its span.
@@ -235,12 +235,6 @@ impl Tracker {
             detail,
             span: state.is_span.then_some(state.rule),
         })
-    }
-
-    pub(super) fn forget_detail(&mut self) {
-        if let Some(mark) = &mut self.mark {
-            mark.detail = None;
-        }
     }
 }
 

@@ -1,121 +1,189 @@
-//! The scheduled volume of this node's room.
+//! The scheduled volume of this node's room: the inputs of [`decide`], and the outputs that follow from its decision.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
 use jiff::Timestamp;
 
-use super::interface::{Output, Ramp, Surroundings};
+use super::holding::{State, next_boundary, starts};
+use super::interface::{FADE, Output, OwnVolume, Ramp, Surroundings};
+use super::loudness::{Decision, Reach, Record, Start, decide};
 use super::records::Mark;
-use super::tracker::{Snapshot, Tracker};
-use crate::{Action, Rule};
-use lanradio_wire::room::MAX_VOLUME;
+use super::tracker::Snapshot;
+
+use crate::rule::is_station_of_rooms;
+use crate::{Rule, RuleId};
 use lanradio_wire::site::SpeakerId;
 
-/// The volume rules that address this room, and which of them has been applied.
+/// The rules that set this room's volume, and what they have done so far.
 #[derive(Debug, Default)]
 pub(super) struct RoomVolume {
-    tracker: Tracker,
-    /// The name, speaker and station by which rules address the room.
-    address: Option<(String, SpeakerId, Option<String>)>,
+    /// `None` until the first decision, like `place` and `known_for`.
+    record: Option<Record>,
+    place: Option<Place>,
+    /// Within this range, only an edit or a move calls for a new decision.
+    known_for: Option<Range<Timestamp>>,
+    is_zero: bool,
+}
+
+/// What rules address the room by.
+#[derive(Debug, PartialEq, Eq)]
+struct Place {
+    name: String,
+    speaker: SpeakerId,
+    station: Option<String>,
+    usual_station: Option<String>,
 }
 
 impl RoomVolume {
     pub(super) fn known_for(&self) -> Option<&Range<Timestamp>> {
-        self.tracker.known_for()
+        self.known_for.as_ref()
     }
 
     /// Whether a rule holds the room at 0 %.
     pub(super) fn is_zero(&self) -> bool {
-        self.tracker
-            .state()
-            .is_some_and(|state| state.action == Some(Action::Volume(0)))
+        self.is_zero
     }
 
-    /// Applies the state that is due. `closed_at` is when the music of the room's station ended, if it has not begun again.
+    /// Applies the volume that is due. `closed_at` is when the music of the room's station ended, if it has not begun again.
     pub(super) fn advance(
         &mut self,
-        mut rules: Snapshot<'_>,
+        rules: Snapshot<'_>,
         closed_at: Option<Timestamp>,
         surroundings: &Surroundings<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
-        let (_, own) = surroundings.own;
-        let time = rules.time;
-        let Some(speaker) = own.speaker else {
+        let Some(place) = Place::of(surroundings) else {
             return;
         };
-        let address = Some((own.name.clone(), speaker.id, own.station.clone()));
-        let has_moved = std::mem::replace(&mut self.address, address) != self.address;
-        let keep = |rule: &Rule| {
-            matches!(rule.action, Action::Volume(_))
-                && rule.addresses(&own.name, speaker.id, own.station.as_deref())
+        let is_known = self.known_for().is_some_and(|it| it.contains(&rules.time));
+        if is_known && !rules.is_edited && self.place.as_ref() == Some(&place) {
+            return;
+        }
+        let was_running = self.record.is_some();
+        let (document, own) = (surroundings.document, surroundings.volume);
+        let key = Mark::volume_key(place.speaker);
+        let stored_key = (surroundings.keeps_volume && !was_running).then_some(&key);
+        let stored = stored_key.and_then(|key| Record::read(document, key));
+        let mut old = self.record.take().or(stored).unwrap_or_default();
+        let time = old.steady(rules.time);
+        let (starts, until) = self.starts_at(&place, &old, Snapshot { time, ..rules });
+        if let Some(mark) = stored_key.and_then(|key| Mark::read(document, key)) {
+            old = Record::of_mark(mark, own, &starts);
+        }
+
+        let decision = decide(&old, own, &starts, time);
+        let is_closing = closed_at.is_some_and(|at| time.duration_since(at).unsigned_abs() < FADE);
+        outputs.extend(change(&decision, own, was_running && is_closing, rules));
+        outputs.extend(event(&decision, rules));
+        let has_news = decision.started.is_some() || !decision.record.is_like(&old);
+        if has_news && surroundings.keeps_volume {
+            outputs.push_back(Output::Write(key, decision.record.value()));
+        }
+        let by_rules_alone = decide(&Record::default(), OwnVolume::FULL, &starts, time);
+        *self = RoomVolume {
+            record: Some(decision.record),
+            place: Some(place),
+            known_for: Some(rules.time..until),
+            is_zero: by_rules_alone.record.percent() == 0,
         };
-        rules.is_edited |= has_moved;
-        let was_running = self.tracker.known_for().is_some();
-        self.tracker.follow(rules, keep);
-        let key = Mark::volume_key(speaker.id);
-        if surroundings.keeps_volume && self.tracker.mark().is_none() {
-            self.tracker
-                .handle_mark(Mark::read(surroundings.document, &key), time);
-        }
-        let earlier = self.tracker.mark();
-        if !self.tracker.is_early(time) {
-            self.apply(
-                speaker.volume.percent,
-                was_running,
-                closed_at,
-                rules,
-                outputs,
-            );
-        }
-        if let Some(mark) = self.tracker.mark().filter(|mark| Some(*mark) != earlier)
-            && surroundings.keeps_volume
-        {
-            outputs.push_back(Output::Write(key, mark.value()));
+    }
+
+    /// The starts that concern the room at its new `place`, and when they may change next.
+    fn starts_at(
+        &self,
+        place: &Place,
+        record: &Record,
+        Snapshot { table, time, .. }: Snapshot<'_>,
+    ) -> (Vec<Start>, Timestamp) {
+        // A room that leaves a station keeps the volume of its span until the span ends.
+        let keep = |rule: &Rule| {
+            rule.volume().is_some()
+                && (place.obeys(rule) || rule.rooms.is_empty() && record.has_span(rule.id))
+        };
+        let start = |state: State| {
+            let rule = table.rule(state.rule)?;
+            let is_named = !rule.rooms.is_empty();
+            let has_arrived = self.place.as_ref().is_some_and(|was| !was.is_under(rule));
+            let has_moved = !is_named && (has_arrived || !place.obeys(rule));
+            Some(Start {
+                state,
+                percent: rule.volume()?,
+                is_named,
+                reach: if has_moved {
+                    Reach::Moved
+                } else {
+                    Reach::Addressed
+                },
+            })
+        };
+        let starts = starts(table, time, &keep).into_iter().filter_map(start);
+        (starts.collect(), next_boundary(table, time, &keep))
+    }
+}
+
+impl Place {
+    /// `None` if the node has no speaker.
+    fn of(surroundings: &Surroundings<'_>) -> Option<Place> {
+        let (_, own) = surroundings.own;
+        Some(Place {
+            name: own.name.clone(),
+            speaker: own.speaker?.id,
+            station: own.station.clone(),
+            usual_station: surroundings.usual_station.map(Into::into),
+        })
+    }
+
+    /// Whether a rule addresses the room where it is, or where it usually is.
+    fn is_under(&self, rule: &Rule) -> bool {
+        self.is_addressed_on(&self.station, rule) || self.is_addressed_on(&self.usual_station, rule)
+    }
+
+    /// Whether a rule applies now. While the room plays a rule's music of its own, those of its usual station wait for its return.
+    fn obeys(&self, rule: &Rule) -> bool {
+        if self.station.as_deref().is_some_and(is_station_of_rooms) {
+            self.is_addressed_on(&self.station, rule)
+        } else {
+            self.is_under(rule)
         }
     }
 
-    fn apply(
-        &mut self,
-        current: u16,
-        was_running: bool,
-        closed_at: Option<Timestamp>,
-        rules: Snapshot<'_>,
-        outputs: &mut VecDeque<Output>,
-    ) {
-        let time = rules.time;
-        let is_due = self.tracker.is_due(time);
-        let before = self
-            .tracker
-            .mark()
-            .and_then(|mark| u16::try_from(mark.detail?).ok())
-            .filter(|percent| *percent <= MAX_VOLUME);
-        let state = match self.tracker.state() {
-            Some(state) if is_due => state.clone(),
-            Some(state) if state.is_span => return,
-            // The span's rule was removed or moved while this room was off, so the room has missed its end.
-            _ => {
-                outputs.extend(before.filter(|_| !was_running).map(Output::Volume));
-                return self.tracker.forget_detail();
-            }
-        };
-        let percent = match state.action {
-            Some(Action::Volume(percent)) => Some(percent),
-            _ => before,
-        };
-        if let Some(percent) = percent {
-            let rule = state.rule;
-            let is_end = state.action.is_none();
-            let would_swell = was_running && percent > current && closed_at == Some(state.boundary);
-            let change = match rules.ramp_of(&state) {
-                Some(ramp) => Output::RampVolume(percent, ramp),
-                None if would_swell => Output::RampVolume(percent, Ramp::AFTER_MUSIC),
-                None => Output::Volume(percent),
-            };
-            outputs.extend([change, Output::Applied { rule, is_end }]);
-        }
-        let returns_to = state.is_span.then(|| before.unwrap_or(current).into());
-        self.tracker.handle_applied(&state, returns_to, time);
+    fn is_addressed_on(&self, station: &Option<String>, rule: &Rule) -> bool {
+        rule.addresses(&self.name, self.speaker, station.as_deref())
     }
+}
+
+/// The output that takes the room to the decided volume. If its music `is_closing`, a rise waits for the fade.
+fn change(
+    decision: &Decision<'_>,
+    own: OwnVolume,
+    is_closing: bool,
+    rules: Snapshot<'_>,
+) -> Option<Output> {
+    let percent = decision.record.percent();
+    // The ramp of a music rule is for its music.
+    let started = decision.started.map(|start| &start.state);
+    let ramp = started
+        .filter(|state| sets_only_volume(state.rule, rules))
+        .and_then(|state| rules.ramp_of(state));
+    match ramp {
+        _ if percent == own.percent => None,
+        Some(ramp) => Some(Output::RampVolume(percent, ramp)),
+        None if is_closing && percent > own.percent => {
+            Some(Output::RampVolume(percent, Ramp::AFTER_MUSIC))
+        }
+        None => Some(Output::Volume(percent)),
+    }
+}
+
+/// The report of a decision. A music rule is reported with its music.
+fn event(decision: &Decision<'_>, rules: Snapshot<'_>) -> Option<Output> {
+    let started = decision.started.map(|start| start.state.rule);
+    let rule = started.or(decision.ended)?;
+    let is_end = started.is_none();
+    sets_only_volume(rule, rules).then_some(Output::Applied { rule, is_end })
+}
+
+fn sets_only_volume(rule: RuleId, rules: Snapshot<'_>) -> bool {
+    rules.table.rule(rule).and_then(Rule::music).is_none()
 }

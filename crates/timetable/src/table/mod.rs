@@ -125,8 +125,7 @@ impl Timetable {
     pub fn of(document: &Document, find_zone: impl Fn(&str) -> Option<TimeZone>) -> Timetable {
         let text = |key: &Key| as_text(document.field(key)?.value.as_ref()?);
         let rows = RuleRows::of(document);
-        let rules = RULES.texts(document).into_iter();
-        let mut rules = Vec::from_iter(rules.filter_map(|(row, text)| rows.read(row, text)));
+        let (mut rules, _) = rows.rules();
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
         let days = DayRows::of(document).valid.into_iter();
         let mut assignments = Vec::from_iter(days.map(|(_, one)| one));

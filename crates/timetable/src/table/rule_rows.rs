@@ -4,14 +4,16 @@
 //! part's column, from which readers take the part. So simultaneous edits of different parts both hold.
 //!
 //! A rule has its rooms and its playlist under the names that they had when it was written, and is read with their present ones.
+//!
+//! A music rule and its volume that release 0.2.0 has stored in two rows are read as one rule. Its first edit empties the second row.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
 use super::{RULES, SoundRows, as_text};
 use crate::refusal::Refusal;
-use crate::rule::{Action, MusicKind, Rule, RuleId};
+use crate::rule::{Action, MusicKind, Rule, RuleId, join_pairs};
 use lanradio_core::site::{Changes, Document, Renames};
 use lanradio_wire::site::{Key, MAX_VALUE_BYTES, Value};
 
@@ -20,8 +22,14 @@ pub(crate) const ENABLED: &str = "enabled";
 /// Copies one part from the first rule to the second.
 type CopyPart = fn(&Rule, &mut Rule);
 /// The parts of a rule, each with its column.
-const PARTS: [(&str, CopyPart); 5] = [
-    ("when", |from, to| to.when = from.when.clone()),
+const PARTS: [(&str, CopyPart); 7] = [
+    ("days", |from, to| {
+        to.when = from.when.with_times_of(&to.when)
+    }),
+    ("times", |from, to| {
+        to.when = to.when.with_times_of(&from.when)
+    }),
+    ("volume", |from, to| to.music_volume = from.music_volume),
     ("do", |from, to| {
         to.action = from.action.clone();
         to.music_kind = from.music_kind;
@@ -34,6 +42,8 @@ const PARTS: [(&str, CopyPart); 5] = [
     ("label", |from, to| to.label.clone_from(&from.label)),
     (ENABLED, |from, to| to.is_enabled = from.is_enabled),
 ];
+/// The part in which release 0.2.0 has stored the days together with the times. Later edits of either override it.
+const FORMER_PART: (&str, CopyPart) = ("when", |from, to| to.when = from.when.clone());
 
 /// Reads and writes the rules of a document.
 pub(crate) struct RuleRows<'a> {
@@ -59,13 +69,23 @@ impl<'a> RuleRows<'a> {
         }
     }
 
+    /// All readable rules, and the second row of each that is stored as a pair.
+    pub(crate) fn rules(&self) -> (Vec<Rule>, BTreeMap<u32, u32>) {
+        let texts = BTreeMap::from_iter(RULES.texts(self.document));
+        let read = |(row, text): (&u32, &&str)| Some((*row, self.read(*row, text)?));
+        let mut rules = Vec::from_iter(texts.iter().filter_map(read));
+        let pairs = join_pairs(&mut rules, |row| !Rule::is_stored_as_separate(texts[&row]));
+        let rules = rules.into_iter().map(|(_, rule)| rule);
+        (rules.collect(), pairs.into_iter().collect())
+    }
+
     /// The rule in a row, whose column `rule` has this text.
-    pub(crate) fn read(&self, row: u32, text: &str) -> Option<Rule> {
+    fn read(&self, row: u32, text: &str) -> Option<Rule> {
         let whole = self.parse(row, text)?;
         let mut merged = whole.clone();
-        for (key, value) in self.document.row(RULES.table, &RULES.key(row).row) {
-            let part = PARTS.iter().find(|(column, _)| *column == key.column);
-            if let Some((_, copy)) = part
+        let columns = Vec::from_iter(self.document.row(RULES.table, &RULES.key(row).row));
+        for (column, copy) in [FORMER_PART].into_iter().chain(PARTS) {
+            if let Some((_, value)) = columns.iter().find(|(key, _)| key.column == column)
                 && let Some(edited) = as_text(value).and_then(|text| self.parse(row, text))
             {
                 copy(&edited, &mut merged);
@@ -110,13 +130,17 @@ impl<'a> RuleRows<'a> {
         Ok(columns.chain([RULES.column]).map(field).collect())
     }
 
-    /// Gives the rules among the values of a backup their present parts and names. A backup has no renames.
-    pub(crate) fn export(&self, values: &mut [(Key, Value)]) {
+    /// Gives the rules among the values of a backup their present parts and names, and joins pairs. A backup has no renames.
+    pub(crate) fn export(&self, values: &mut Vec<(Key, Value)>) {
+        let (rules, pairs) = self.rules();
+        let mut rules = BTreeMap::from_iter(rules.into_iter().map(|rule| (rule.id.0, rule)));
+        let joined = BTreeSet::from_iter(pairs.into_values());
+        values.retain(|(key, _)| RULES.row_of(key).is_none_or(|row| !joined.contains(&row)));
         for (row, text) in texts(values) {
             let plain = self.sounds.read_rule(RuleId(row), text);
             let is_plain =
                 |rule: &Rule| plain.as_ref() == Some(rule) && generations(text).is_empty();
-            let present = self.read(row, text).filter(|rule| !is_plain(rule));
+            let present = rules.remove(&row).filter(|rule| !is_plain(rule));
             let present = present.map(|rule| self.sounds.write_rule(&rule));
             if let Some(present) = present.filter(|text| text.len() <= MAX_VALUE_BYTES) {
                 *text = present;

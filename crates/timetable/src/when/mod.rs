@@ -40,6 +40,14 @@ impl When {
         self.day_type.as_ref()
     }
 
+    /// Its days with the times of `other`.
+    pub(crate) fn with_times_of(&self, other: &When) -> When {
+        When {
+            times: other.times,
+            ..self.clone()
+        }
+    }
+
     /// Whether it runs on a date that has this type.
     pub fn runs_on(&self, date: Date, day_type: &DayType) -> bool {
         self.days.contains(date) && self.day_type.as_ref().is_none_or(|own| own == day_type)

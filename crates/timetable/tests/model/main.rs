@@ -7,6 +7,7 @@ mod calendars;
 mod edits;
 mod merges;
 mod occurrences;
+mod pairs;
 mod replacing;
 mod side_effects;
 mod site;

@@ -1,10 +1,11 @@
-//! Time zones and sounds that were chosen on both sides of a partition.
+//! Time zones, sounds and parts of rules that were chosen on both sides of a partition.
 
 use jiff::ToSpan;
 use jiff::tz::TimeZone;
 
 use crate::site::{Site, bell};
 use lanradio_timetable::{Action, Edit, Rule, Sound, SoundId};
+use lanradio_wire::site::Key;
 
 /// Adds the first rule on a computer with this zone.
 fn assume_zone(site: &mut Site, zone: &str) {
@@ -88,4 +89,21 @@ fn identical_sounds_added_on_both_sides_are_merged() {
     record_message(&mut other, 1, "09:00");
     one.merge(&other);
     assert_eq!((one.table().sounds.len(), rung(&one)), (1, vec![1, 1]));
+}
+
+#[test]
+fn edits_of_the_days_and_of_the_time_of_one_rule_both_survive() {
+    let mut one = Site::new("UTC", [bell("mon-fri 13:10")]);
+    let id = one.table().rules[0].id;
+    // Release 0.2.0 has stored both in one column.
+    let key = |column| Key::new("rules", &id.to_string(), column);
+    let former = one.document.value(&key("rule")).cloned();
+    one.write(vec![(key("when"), former)]);
+    let mut other = one.fork();
+    for (site, when) in [(&mut one, "mon-fri 13:45"), (&mut other, "short mon 13:10")] {
+        site.edit(Edit::ChangeRule(Rule { id, ..bell(when) }))
+            .unwrap();
+    }
+    one.merge(&other);
+    assert_eq!(one.table().rules[0].when.to_string(), "short mon 13:45");
 }

@@ -239,11 +239,10 @@ fn add(client: &mut CommandClient<'_>, mut fields: RuleFields) -> Result<(), App
     let zone = zone_name();
     let done = client.command(&AddRule { fields, zone });
     let done = done.inspect_err(|_| discard_sounds(client, stored))?;
-    let ids = done.rules.join(" and ");
-    let what = match (done.added, done.rules.len()) {
-        (0, _) => format!("the timetable already has this, as {ids}"),
-        (_, 1) => format!("added rule {ids}"),
-        _ => format!("added rules {ids}"),
+    let id = done.rules.concat();
+    let what = match done.added {
+        0 => format!("the timetable already has this, as {id}"),
+        _ => format!("added rule {id}"),
     };
     report_added(client, &what, &before, &done);
     Ok(())

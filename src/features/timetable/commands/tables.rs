@@ -237,10 +237,14 @@ fn action(rule: &Rule, edge: Edge) -> String {
     let kind = kind.unwrap_or_default();
     let ramp = rule.ramp.as_ref().map(|ramp| format!(", ramp {ramp}"));
     let ramp = ramp.unwrap_or_default();
+    let volume = rule.volume.map(|percent| format!(" at {percent} %"));
+    let volume = volume.unwrap_or_default();
     match (&rule.announce, &rule.play, edge) {
         (Some(sound), ..) => format!("announce {sound}"),
-        (_, Some(music), Edge::Start) if rule.shuffle => format!("shuffle {music}{kind}{ramp}"),
-        (_, Some(music), Edge::Start) => format!("play {music}{kind}{ramp}"),
+        (_, Some(music), Edge::Start) if rule.shuffle => {
+            format!("shuffle {music}{kind}{volume}{ramp}")
+        }
+        (_, Some(music), Edge::Start) => format!("play {music}{kind}{volume}{ramp}"),
         (_, Some(music), Edge::End) => format!("end of {music}"),
         (.., Edge::Start) => format!("volume {} %{ramp}", rule.volume.unwrap_or_default()),
         (.., Edge::End) => format!("end of volume {} %", rule.volume.unwrap_or_default()),

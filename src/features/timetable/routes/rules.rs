@@ -33,7 +33,7 @@ commands! {
 
 /// Add a rule.
 ///
-/// Give `announce`, `play` or `volume`. The last two together make two rules.
+/// Give `announce`, `play` or `volume`. With `play`, a `volume` is that of the music.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct AddRule {
@@ -48,21 +48,18 @@ impl Command for AddRule {
     type Response = Done;
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
-        let rules = self.fields.to_rules()?;
+        let rule = self.fields.to_rule()?;
         let (table, _) = work::table(&cx.client).await?;
-        for rule in &rules {
-            if !rule.rooms.is_empty() && rule.station.as_ref().is_some_and(|name| !name.is_empty())
-            {
-                return Err(invalid(
-                    "give either rooms or station; a named room is addressed on any station",
-                ));
-            }
-            // Only an import may introduce a day type. Here, an unknown one is a typo.
-            table.check_day_type(rule)?;
+        if !rule.rooms.is_empty() && rule.station.as_ref().is_some_and(|name| !name.is_empty()) {
+            return Err(invalid(
+                "give either rooms or station; a named room is addressed on any station",
+            ));
         }
+        // Only an import may introduce a day type. Here, an unknown one is a typo.
+        table.check_day_type(&rule)?;
         let zone = self.zone.as_deref();
         let addition = Edit::AddRules {
-            rules,
+            rules: vec![rule],
             replaces: false,
             zone: Some(first_zone(zone)),
         };
@@ -89,11 +86,7 @@ impl Command for ChangeRule {
     type Response = Done;
 
     async fn handle(self, cx: Context<EditTimetable>) -> HttpResult<Done> {
-        let Ok([rule]) = <[Rule; 1]>::try_from(self.fields.to_rules()?) else {
-            return Err(invalid(
-                "a rule has either play or volume; add a second rule",
-            ));
-        };
+        let rule = self.fields.to_rule()?;
         let id = self.rule.parse()?;
         edit(&cx, Edit::ChangeRule(Rule { id, ..rule }), None).await
     }

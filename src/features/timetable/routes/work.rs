@@ -166,6 +166,7 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
             });
             if let [rule] | [rule, _] = rules[..] {
                 done.warnings.extend(warnings::of_new_rule(situation, rule));
+                done.warnings.extend(warnings::of_special_days(table, rule));
             }
             let conditions = problems::of_rules(situation, &rules);
             done.warnings

@@ -112,7 +112,7 @@ impl TimetableService {
         self.alarm.is_alert()
     }
 
-    /// When a rule next makes this room sound, if that is `within` this time. At volume 0, only a rule for the volume can.
+    /// When a rule next makes this room sound, if that is `within` this time. At volume 0, only a rule with a volume can.
     pub(crate) fn next_sound(
         &self,
         site: &Site,
@@ -130,15 +130,19 @@ impl TimetableService {
             let addresses = |station| rule.addresses(&room.name, speaker.id, station);
             // A room that was moved temporarily returns when its home's music starts.
             let returns = matches!(rule.action, Action::Play { .. }) && addresses(home);
-            matches!(rule.action, Action::Volume(_)) == is_turned_down
-                && (addresses(room.station.as_deref()) || returns)
+            let can_sound = if is_turned_down {
+                rule.volume().is_some()
+            } else {
+                !matches!(rule.action, Action::Volume(_))
+            };
+            can_sound && (addresses(room.station.as_deref()) || returns)
         };
         let mut due = self
             .table
             .between(time.at(now), time.at(now + within), matters);
         let next = due.find(|one| {
             // The end of a span at volume 0 restores the volume from before.
-            let is_quiet_span = one.rule.action == Action::Volume(0);
+            let is_quiet_span = is_turned_down && one.rule.volume() == Some(0);
             (one.edge == Edge::End) == is_quiet_span
         })?;
         Some(time.local(next.at))
@@ -154,4 +158,15 @@ impl TimetableService {
             Err(error) => call.reply.refuse(RequestError::System(error.to_string())),
         }
     }
+}
+
+/// The station that this node's room returns to, or would be turned on to.
+pub(super) fn usual_station(site: &Site) -> Option<String> {
+    let id = site.presence().speaker?.id;
+    let view = site.view();
+    let mut rooms = view.rooms.iter().zip(view.last_stations(site.document()));
+    rooms.find_map(|(room, last)| {
+        let own = room.speakers.iter().find(|speaker| speaker.info.id == id)?;
+        Some(own.home.clone().or(last).unwrap_or_default())
+    })
 }

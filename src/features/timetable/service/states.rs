@@ -22,7 +22,7 @@ use lanradio_core::station::queue::RequestId;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::clock::SiteTime;
 use lanradio_timetable::states::{
-    self, Failure, Fate, Hours, MusicKind, ShuffledLoop, Surroundings,
+    self, Failure, Fate, Hours, MusicKind, OwnVolume, ShuffledLoop, Surroundings,
 };
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::command::Change;
@@ -181,12 +181,18 @@ impl States {
         let site = &*cx.site;
         let plan = cx.node.plan();
         let others = site.neighbours().map(|node| (node.process, &node.presence));
+        let usual_station = super::rooms::usual_station(site);
         let surroundings = Surroundings {
             document: site.document(),
             revision: site.revision(),
             saved: &site.saved(),
             own: (site.process(), site.presence()),
             others: &others.collect::<Vec<_>>(),
+            usual_station: usual_station.as_deref(),
+            volume: OwnVolume {
+                percent: site.own_volume().unwrap_or_default(),
+                set_by_hand: site.own_volume_edit(),
+            },
             keeps_volume: site.presence().is_resident && self.restores_volume,
             has_library: self.has_library,
             is_on_air: is_on_air(cx.node),

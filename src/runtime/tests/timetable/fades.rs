@@ -39,8 +39,9 @@ fn volume_that_returns_at_closing_time_waits_for_the_fade() {
     let hall = world.listen("hall", &flags());
     world.offer(hall, &["alto"]);
     // The world begins at 06:16:40.
-    let music = play("06:00-06:17", "alto", false);
-    add_rules(&mut world, hall, vec![music.with_volume(20), music]);
+    let mut music = play("06:00-06:17", "alto", false);
+    music.music_volume = Some(20);
+    add_rules(&mut world, hall, vec![music]);
     let held_percent = |world: &World| world[hall].output().levels.unwrap().percent;
     world.run(10.0);
     let has_closed = (0..200).any(|_| {

@@ -3,6 +3,7 @@
 mod fades;
 mod kinds;
 mod laps;
+mod loudness;
 mod rooms;
 
 use jiff::tz::TimeZone;

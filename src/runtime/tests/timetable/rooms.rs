@@ -23,10 +23,11 @@ fn home(card: &Card) -> (World, Id, Id) {
     world.run(5.0);
     let music = Rule {
         rooms: vec!["bedroom".into()],
+        music_volume: Some(30),
         ramp: "40s".parse().ok(),
         ..play("06:17-06:18", "Album", false)
     };
-    add_rules(&mut world, kitchen, vec![music.with_volume(30), music]);
+    add_rules(&mut world, kitchen, vec![music]);
     world.run(5.0);
     (world, bedroom, kitchen)
 }

@@ -209,25 +209,33 @@ fn settings_for_other_commands_stay_out_of_rules() {
 
 #[test]
 #[ignore = "slow"]
-fn music_with_a_volume_is_two_rules() {
+fn music_with_a_volume_is_one_rule_and_a_range_with_special_days_gets_a_warning() {
     let studio = Studio::new();
     let _hall = hall(&studio, "");
     studio
         .run("radio add Jazz http://127.0.0.1:9/jazz.mp3")
         .exits(0);
     let line = "schedule add 2090-01-01 08:00-23:00 --play Jazz --shuffle --volume 30";
-    studio.run(line).exits(0).says(&["added rules"]);
+    studio.run(line).exits(0).says(&["added rule "]);
     let rules = timetable(&studio)["rules"].as_array().unwrap().clone();
+    let shown = Vec::from_iter(rules.iter().map(|it| json!([it["play"], it["volume"]])));
+    assert_eq!(shown, [json!(["Jazz", 30])]);
+    let listing = String::from_utf8(studio.run("schedule").stdout).unwrap();
     assert!(
-        rules
-            .iter()
-            .any(|rule| rule["play"] == "Jazz" && rule["shuffle"] == true)
+        listing.contains("shuffle Jazz (radio) at 30 %"),
+        "{listing}"
     );
-    assert!(
-        rules
-            .iter()
-            .any(|rule| rule["volume"] == 30 && rule["station"] == "")
-    );
+
+    studio.run("schedule day holiday 2090-12-25").exits(0);
+    let december = "2090-12-01..2090-12-26 08:00-23:00";
+    studio
+        .run(&format!("schedule add {december} --play Jazz"))
+        .exits(0)
+        .says(&["2090-12-25 (holiday)", &format!("normal {december}")]);
+    studio
+        .run(&format!("schedule add normal {december} --play Jazz"))
+        .exits(0)
+        .says_not(&["special day"]);
 }
 
 #[test]

@@ -161,7 +161,7 @@ pub(super) const COLUMNS: List = &[
     ),
     ("history.*", "a backup is no way back to earlier states"),
     (
-        "renames.* rules.when rules.do rules.where rules.label rules.enabled",
+        "renames.* rules.days rules.times rules.volume rules.do rules.where rules.label rules.enabled",
         "a backup has the rules as they are now; they are compared in the API",
     ),
     ("speakers.device", "a new computer has other sound devices"),

@@ -9,12 +9,20 @@ use lanradio_wire::room::MAX_VOLUME;
 /// A room's part in the balance.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Level {
-    /// The volume at which it plays.
+    /// Its volume before the limit.
     pub(super) percent: u16,
+    pub(super) limit: u16,
     /// The weight from a change of all rooms, or else its last volume above 0. The latter preserves the balance when the rooms are turned
     /// down one by one.
     pub(super) weight: Option<u16>,
     pub(super) set_by: SetBy,
+}
+
+impl Level {
+    /// The volume at which the room plays.
+    pub(super) fn heard(&self) -> u16 {
+        self.percent.min(self.limit)
+    }
 }
 
 /// Where a room's volume comes from.
@@ -58,14 +66,19 @@ impl<'a> Balance<'a> {
         percent.map_or(level, |percent| percent as u16)
     }
 
-    /// The lowest level that is consistent with every room's volume. This is the heaviest room's volume, unless its maximum limits it.
-    pub(super) fn level(&self) -> u16 {
-        let explains = |level: &u16| {
-            let mut rooms = self.rooms.iter().zip(&self.weights);
-            rooms.all(|(room, weight)| self.scale(*weight, *level) >= room.percent)
+    /// The lowest level at which the loudest room plays at `percent`, or as close to that as the limits allow.
+    pub(super) fn level_for(&self, percent: u16) -> u16 {
+        if !self.weights.contains(&self.heaviest) {
+            return percent.min(MAX_VOLUME);
+        }
+        let loudest_at = |level| {
+            let rooms = self.rooms.iter().zip(&self.weights);
+            let heard = rooms.map(|(room, weight)| self.scale(*weight, level).min(room.limit));
+            heard.max().unwrap_or_default()
         };
-        let loudest = self.rooms.iter().map(|room| room.percent).max();
-        (0..=MAX_VOLUME).find(explains).or(loudest).unwrap_or(0)
+        let percent = percent.min(loudest_at(MAX_VOLUME));
+        let level = (0..=MAX_VOLUME).find(|level| loudest_at(*level) >= percent);
+        level.unwrap_or(MAX_VOLUME)
     }
 }
 

@@ -20,7 +20,7 @@ impl Editor<'_> {
         self.record_rename(&speakers, name);
         let is_single = speakers.len() == 1;
         let mut merged = None;
-        for speaker in speakers {
+        for &speaker in &speakers {
             check_free(speaker, speaker.info.fixed.name, "--name")?;
             let mut columns = vec![(schema::NAME, name.map(text))];
             let is_new = |name: &&str| {
@@ -52,8 +52,13 @@ impl Editor<'_> {
             merged = merged.or(joined.filter(|_| joins).map(|other| (speaker, other)));
         }
         if let Some((speaker, other)) = merged {
+            let namesakes = self.view.speakers();
+            let namesakes =
+                namesakes.filter(|one| one.info.is_named && is_same_name(&one.name, &other.name));
+            self.share_volume(&Vec::from_iter(namesakes.chain(speakers)));
             self.effect.side_effects.push(format!(
-                "“{}” and “{}” become one room, like a stereo pair. They then play the same music, and each other’s bells.",
+                "“{}” and “{}” become one room, like a stereo pair. They then play the same music, and each other’s bells, at the \
+                lower of their volumes.",
                 speaker.name, other.name
             ));
         }

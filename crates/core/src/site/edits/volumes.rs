@@ -1,14 +1,14 @@
 //! The edits that change the volume of one room, or of several together.
 //!
 //! What is temporary leaves a room's own choice as it is: a limit applies only when the room plays, and unmuting all rooms undoes only
-//! what muting all has done.
+//! what muting all has done. A room has one volume, so its speakers all get the one that is worked out for its main speaker.
 
 use super::balance::{Balance, Level, SetBy};
 use super::{Columns, Editor};
 use crate::site::refusal::Refusal;
 use crate::site::schema::{self, Mute, Row, number};
-use crate::site::view::{Kind, SpeakerView};
-use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
+use crate::site::view::{Kind, Room, SpeakerView};
+use lanradio_wire::room::VolumeChange;
 
 impl Editor<'_> {
     pub(super) fn change_room_volume(
@@ -16,9 +16,8 @@ impl Editor<'_> {
         room: &str,
         change: VolumeChange,
     ) -> Result<(), Refusal> {
-        let rooms = self.view.find_rooms(room)?;
-        for speaker in rooms.iter().flat_map(|room| &room.speakers) {
-            self.change_volume(speaker, change);
+        for room in self.view.find_rooms(room)? {
+            self.change_volume(room, change);
         }
         Ok(())
     }
@@ -29,71 +28,81 @@ impl Editor<'_> {
         station: Option<&str>,
         change: VolumeChange,
     ) -> Result<(), Refusal> {
-        let speakers = self.view.speakers();
-        let (running, offline): (Vec<_>, Vec<_>) = speakers
-            .filter(|speaker| station.is_none_or(|name| speaker.is_on(name)))
-            .partition(|speaker| speaker.is_online());
-        let levels = |speakers: &[&SpeakerView]| {
-            Vec::from_iter(speakers.iter().map(|speaker| self.level(speaker)))
-        };
-        let (rooms, absent) = (levels(&running), levels(&offline));
-        let balance = Balance::new(&rooms, &absent);
+        let is_meant = |speaker: &SpeakerView| station.is_none_or(|name| speaker.is_on(name));
+        let rooms = self.view.rooms.iter();
+        let (running, offline): (Vec<_>, Vec<_>) = rooms
+            .filter(|room| room.speakers.iter().any(is_meant))
+            .partition(|room| room.main().is_online());
         match (change, &running[..]) {
             (_, []) => return Err(Refusal::NoRooms),
-            (VolumeChange::Mute(true), _) => self.mute_all(&running),
-            (VolumeChange::Mute(false), _) => self.unmute_all(&running, &offline),
-            (_, [speaker]) => self.change_volume(speaker, change),
-            (VolumeChange::To(level) | VolumeChange::MutedAt(level), _) => {
-                self.scale_all(&running, &balance, level, change)
+            (VolumeChange::Mute(true), _) => self.mute_all(&speakers(&running)),
+            (VolumeChange::Mute(false), _) => {
+                self.unmute_all(&speakers(&running), &speakers(&offline))
             }
-            (VolumeChange::By(step), _) => {
-                let level = balance.level().saturating_add_signed(step);
-                self.scale_all(&running, &balance, level, change);
-            }
+            (_, [room]) => self.change_volume(room, change),
+            _ => self.scale_all(&running, &offline, change),
         }
         Ok(())
     }
 
-    fn scale_all(
-        &mut self,
-        speakers: &[&SpeakerView],
-        balance: &Balance<'_>,
-        level: u16,
-        change: VolumeChange,
-    ) {
-        for (speaker, weight) in speakers.iter().zip(&balance.weights) {
-            let percent = balance.scale(*weight, level.min(MAX_VOLUME));
-            let percent = self.percent_to_store(speaker, percent, change);
-            let mut columns = vec![
-                (schema::VOLUME, Some(number(percent))),
-                (schema::WEIGHT, Some(number(*weight))),
-            ];
-            if matches!(change, VolumeChange::MutedAt(_)) && self.mute(speaker) != Mute::Own {
-                columns.push(Mute::WithAll.column());
-            }
+    /// Gives speakers that become one room the lowest of their volumes, and mutes them if one is muted.
+    pub(super) fn share_volume(&mut self, speakers: &[&SpeakerView]) {
+        let percents = speakers.iter().map(|one| self.level(one).percent);
+        let lowest = percents.min().unwrap_or_default();
+        let mut mutes = speakers.iter().map(|one| self.mute(one));
+        let mute = mutes.find(|mute| *mute != Mute::Off);
+        for speaker in speakers {
+            let mut columns = volume_columns(lowest, None);
+            columns.extend(mute.map(Mute::column));
             self.set_volume(speaker, columns);
         }
     }
 
-    /// Writes only the affected columns, so that concurrent changes of level and mute both survive.
-    fn change_volume(&mut self, speaker: &SpeakerView, change: VolumeChange) {
-        let before = self.level(speaker).percent;
-        let is_muted = speaker.info.volume.is_muted || self.mute(speaker) != Mute::Off;
-        let (percent, mute) = match change {
-            VolumeChange::To(percent) => (Some(percent), is_muted.then_some(Mute::Off)),
-            VolumeChange::MutedAt(percent) => (Some(percent), Some(Mute::Own)),
-            VolumeChange::By(step) => (Some(before.saturating_add_signed(step)), None),
-            VolumeChange::Mute(is_muted) => (None, Some(Mute::own(is_muted))),
-        };
-        let mut columns = Columns::from_iter(mute.map(Mute::column));
-        if let Some(percent) = percent {
-            let percent = self.percent_to_store(speaker, percent, change);
-            columns.push((schema::VOLUME, Some(number(percent))));
-            if percent == 0 && before > 0 {
-                columns.push((schema::LAST_VOLUME, Some(number(before))));
+    fn scale_all(&mut self, running: &[&Room], offline: &[&Room], change: VolumeChange) {
+        let [levels, absent] = [running, offline]
+            .map(|rooms| Vec::from_iter(rooms.iter().map(|room| self.level(room.main()))));
+        let balance = Balance::new(&levels, &absent);
+        let heard = levels.iter().map(Level::heard).max().unwrap_or_default();
+        let wanted = wanted_percent(change, heard).unwrap_or(heard);
+        let scale = balance.level_for(wanted);
+        for ((room, level), weight) in running.iter().zip(&levels).zip(&balance.weights) {
+            let percent = within_limit(balance.scale(*weight, scale), level);
+            // Turning the rooms up lowers no volume that a limit holds back.
+            let floor = if wanted >= heard { level.percent } else { 0 };
+            for speaker in &room.speakers {
+                let mut columns = volume_columns(percent.max(floor), Some(*weight));
+                if matches!(change, VolumeChange::MutedAt(_)) && self.mute(speaker) != Mute::Own {
+                    columns.push(Mute::WithAll.column());
+                }
+                self.set_volume(speaker, columns);
             }
         }
-        self.set_volume(speaker, columns);
+    }
+
+    /// Writes only the affected columns, so that concurrent changes of level and mute both survive.
+    fn change_volume(&mut self, room: &Room, change: VolumeChange) {
+        let level = self.level(room.main());
+        let is_muted = |one: &SpeakerView| one.info.volume.is_muted || self.mute(one) != Mute::Off;
+        let mute = match change {
+            VolumeChange::To(_) => room.speakers.iter().any(is_muted).then_some(Mute::Off),
+            VolumeChange::MutedAt(_) => Some(Mute::Own),
+            VolumeChange::By(_) => None,
+            VolumeChange::Mute(is_muted) => Some(Mute::own(is_muted)),
+        };
+        let mut columns = Columns::from_iter(mute.map(Mute::column));
+        if let Some(wanted) = wanted_percent(change, level.heard()) {
+            // A slider stops at the limit, where the room is already.
+            let is_up = matches!(change, VolumeChange::By(0..)) || wanted == level.limit;
+            let floor = if is_up { level.percent } else { 0 };
+            let percent = within_limit(wanted, &level).max(floor);
+            columns.extend(volume_columns(percent, None));
+            if percent == 0 && level.percent > 0 {
+                columns.push((schema::LAST_VOLUME, Some(number(level.percent))));
+            }
+        }
+        for speaker in &room.speakers {
+            self.set_volume(speaker, columns.clone());
+        }
     }
 
     fn mute_all(&mut self, speakers: &[&SpeakerView]) {
@@ -117,18 +126,6 @@ impl Editor<'_> {
         }
     }
 
-    /// What to store for the volume `wanted`. A command never raises a volume beyond the limit, and the limit never lowers one.
-    fn percent_to_store(&self, speaker: &SpeakerView, wanted: u16, change: VolumeChange) -> u16 {
-        let stored = self.row(speaker).volume(speaker.info.volume).percent;
-        let percent = wanted.min(speaker.info.max_volume.max(stored));
-        match change {
-            VolumeChange::By(0..) => percent.max(stored),
-            // A slider stops at the limit, where the room is already.
-            _ if wanted == speaker.info.max_volume => percent.max(stored),
-            _ => percent,
-        }
-    }
-
     fn set_volume(&mut self, speaker: &SpeakerView, mut columns: Columns) {
         if let Some(node) = speaker.node.filter(|_| speaker.kind == Kind::Resident) {
             let process = schema::process_value(node.process);
@@ -145,18 +142,18 @@ impl Editor<'_> {
     /// The row counts before the beacon, which may be behind the latest change.
     fn level(&self, speaker: &SpeakerView) -> Level {
         let row = self.row(speaker);
-        let stored = row.volume(speaker.info.volume).percent;
-        let percent = stored.min(speaker.info.max_volume);
+        let percent = row.volume(speaker.info.volume).percent;
         let has_changed = match speaker.node {
             Some(node) if speaker.kind == Kind::Resident => row.has_volume_for(node.process),
             _ => row.value(schema::VOLUME).is_some(),
         };
         // A visitor that has restarted at its last volume keeps the weight of its former process.
         let former = Row::of_resident(self.document, speaker.info.id);
-        let is_restored = !has_changed && former.volume(speaker.info.volume).percent == stored;
+        let is_restored = !has_changed && former.volume(speaker.info.volume).percent == percent;
         let weight = row.weight().or(former.weight().filter(|_| is_restored));
         Level {
             percent,
+            limit: speaker.info.max_volume,
             weight: weight
                 .or((percent > 0).then_some(percent))
                 .or(row.last_volume()),
@@ -167,4 +164,30 @@ impl Editor<'_> {
             },
         }
     }
+}
+
+fn speakers<'a>(rooms: &[&'a Room]) -> Vec<&'a SpeakerView> {
+    rooms.iter().flat_map(|room| &room.speakers).collect()
+}
+
+/// The volume that a change asks of rooms that play at `heard`; `None` if it only mutes or unmutes them.
+fn wanted_percent(change: VolumeChange, heard: u16) -> Option<u16> {
+    match change {
+        VolumeChange::To(percent) | VolumeChange::MutedAt(percent) => Some(percent),
+        VolumeChange::By(step) => Some(heard.saturating_add_signed(step)),
+        VolumeChange::Mute(_) => None,
+    }
+}
+
+/// A command never raises a volume beyond the limit, but one that is already there may stay.
+fn within_limit(wanted: u16, room: &Level) -> u16 {
+    wanted.min(room.limit.max(room.percent))
+}
+
+/// The columns of a volume that a person sets. The weight is written even if there is none, which tells the edit from a rule's.
+fn volume_columns(percent: u16, weight: Option<u16>) -> Columns {
+    vec![
+        (schema::VOLUME, Some(number(percent))),
+        (schema::WEIGHT, weight.map(number)),
+    ]
 }

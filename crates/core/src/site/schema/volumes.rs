@@ -4,7 +4,7 @@ use super::{LAST_VOLUME, MUTED, Row, VOLUME, VOLUME_FOR, WEIGHT, number, process
 use crate::site::document::Changes;
 use lanradio_wire::NodeId;
 use lanradio_wire::room::Volume;
-use lanradio_wire::site::Value;
+use lanradio_wire::site::{Stamp, Value};
 
 /// The value of `muted` for [`Mute::WithAll`].
 const WITH_ALL: &str = "all";
@@ -57,6 +57,13 @@ impl Row<'_> {
     pub(in crate::site) fn weight(&self) -> Option<u16> {
         self.percent(WEIGHT)
             .filter(|_| self.stamp(WEIGHT) == self.stamp(VOLUME))
+    }
+
+    /// The stamp of the volume, if a person has set it. Every such edit writes the weight too, which a rule never does.
+    pub(in crate::site) fn volume_edit(&self) -> Option<Stamp> {
+        self.value(VOLUME)?;
+        self.stamp(VOLUME)
+            .filter(|stamp| self.stamp(WEIGHT) == Some(*stamp))
     }
 
     /// Its volume before it was last turned to 0 on its own.

@@ -82,8 +82,8 @@ fn maximum_of_a_room_does_not_shift_the_balance() {
     let world = &mut house(&[80, 70]);
     world.hosts[0].flags.max_volume = Some(80);
     world.reboot(&[0, 1]);
-    assert_eq!(turn_all(world, 0, To(100)), [80, 88]);
-    assert_eq!(turn_all(world, 1, By(10)), [80, 96]);
+    assert_eq!(turn_all(world, 0, To(88)), [80, 88]);
+    assert_eq!(turn_all(world, 1, By(10)), [80, 98]);
     assert_eq!(turn_all(world, 1, To(80)), [80, 70]);
 }
 
@@ -159,6 +159,62 @@ fn volumes_return_when_a_limit_is_lifted() {
     }
     world.edit(0, Edit::MaxVolume(None));
     assert_eq!(percents(world), [90, 40]);
+}
+
+#[test]
+fn limit_keeps_the_balance_when_all_rooms_are_turned_down_and_up() {
+    let world = &mut house(&[100, 40, 20]);
+    world.edit(0, Edit::MaxVolume(Some(30)));
+    assert_eq!(turn_all(world, 0, By(-5)), [25, 10, 5]);
+    assert_eq!(turn_all(world, 1, To(100)), [30, 12, 6]);
+    world.edit(0, Edit::MaxVolume(None));
+    assert_eq!(percents(world), [30, 12, 6]);
+    assert_eq!(turn_all(world, 2, To(100)), [100, 40, 20]);
+}
+
+#[test]
+fn turning_all_rooms_up_makes_none_quieter_beside_a_room_at_its_own_limit() {
+    let world = &mut house(&[100, 40]);
+    world.hosts[0].flags.max_volume = Some(50);
+    world.reboot(&[0, 1]);
+    assert_eq!(turn_all(world, 0, To(55)), [50, 55]);
+}
+
+#[test]
+fn stereo_pair_takes_the_lower_volume_and_keeps_one_volume_while_a_half_is_offline() {
+    for percents_before in [[100, 20, 44], [20, 100, 44]] {
+        let world = &mut house(&percents_before);
+        world.hosts[1].flags.name = None;
+        world.reboot(&[0, 1, 2]);
+        world.edit(0, Edit::Rename(world.id(1), Some("0".into())));
+        assert_eq!(percents(world), [20, 20, 44]);
+        assert_eq!(turn_all(world, 0, To(55)), [25, 25, 55]);
+        world.stop(1);
+        world.run(SECOND);
+        turn_all(world, 0, To(22));
+        world.reboot(&[0, 1, 2]);
+        assert_eq!(percents(world), [10, 10, 22]);
+    }
+}
+
+#[test]
+fn volume_of_a_person_is_told_from_that_of_a_rule() {
+    for is_resident in [true, false] {
+        let world = &mut house(&[50]);
+        let room = join(world, 50, is_resident);
+        let edit = |world: &World| world.site(room).own_volume_edit();
+        world.edit(0, Edit::Tune(room.to_string(), None));
+        assert_eq!(edit(world), None);
+        turn_one(world, room, To(50));
+        let first = edit(world);
+        turn_one(world, room, Mute(true));
+        assert!(first.is_some() && edit(world) == first);
+        turn_all(world, 0, To(50));
+        assert!(edit(world) > first);
+        world.input(room, |site, _| site.handle_volume_rule(20));
+        world.run(3 * SECOND);
+        assert_eq!(edit(world), None);
+    }
 }
 
 #[test]

@@ -581,7 +581,7 @@ fn export_of_every_kind_of_rule_is_read_back() {
 }
 
 #[test]
-fn row_with_music_rooms_a_volume_and_a_ramp_gives_two_rules_that_are_read_back() {
+fn row_with_music_rooms_a_volume_and_a_ramp_gives_one_rule_that_is_read_back() {
     let file = |ramp| {
         format!("days,start,end,play,rooms,volume,ramp\nmon-fri,07:00,07:30,Wake,Bedroom,30,{ramp}")
     };
@@ -596,14 +596,31 @@ fn row_with_music_rooms_a_volume_and_a_ramp_gives_two_rules_that_are_read_back()
         (rules[0].music(), rules[0].ramp),
         (Some("Wake"), "2m".parse().ok())
     );
-    assert_eq!(rules[1..], [rules[0].with_volume(30)]);
-    assert_eq!(rules[1].rooms, ["Bedroom"]);
+    assert_eq!((rules.len(), rules[0].volume()), (1, Some(30)));
+    assert_eq!(rules[0].rooms, ["Bedroom"]);
     assert_round_trip(&rules);
     assert!(
         sheet(&file("2"))
             .unwrap_err()
             .to_string()
             .contains("with a unit")
+    );
+}
+
+#[test]
+fn music_and_its_volume_in_two_rows_are_joined_if_all_else_agrees() {
+    let file = "days,start,end,play,volume,rooms,station\n\
+        daily,07:00,07:30,,15,Attic,\n\
+        daily,07:00,07:30,Wake,,Attic,\n\
+        daily,08:00,23:00,Jazz,,,\n\
+        daily,08:00,23:00,,25,,-\n\
+        daily,08:00,23:00,,40,all,";
+    let rules = sheet(file).unwrap().rules;
+    let rules = Vec::from_iter(rules.iter().map(|(_, rule)| (rule.music(), rule.volume())));
+    let expected = [(Some("Wake"), 15), (Some("Jazz"), 25), (None, 40)];
+    assert_eq!(
+        rules,
+        expected.map(|(music, percent)| (music, Some(percent)))
     );
 }
 

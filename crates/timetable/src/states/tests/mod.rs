@@ -1,5 +1,6 @@
 //! A site in virtual time, whose nodes run only when their state machines ask for it. Its stations obey every command at once.
 
+mod loudness;
 mod music;
 mod returns;
 mod room_rules;
@@ -12,7 +13,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::{Failure, Fate, Output, States, Surroundings};
+use super::{Failure, Fate, Output, OwnVolume, States, Surroundings};
 use crate::clock::SiteTime;
 use crate::{Action, DayType, Rule, RuleId, SpecialDay, Timetable};
 use lanradio_core::site::{Document, Saved};
@@ -44,6 +45,8 @@ struct Node {
     states: Option<States>,
     document: Document,
     presence: Presence,
+    usual_station: Option<String>,
+    set_by_hand: Option<u64>,
     side: u8,
     /// The node has died, but the others still list it.
     is_stuck: bool,
@@ -128,6 +131,8 @@ impl Site {
             states: Some(States::default()),
             document: Document::default(),
             presence: presence(n),
+            usual_station: Some(String::new()),
+            set_by_hand: None,
             side: 0,
             is_stuck: false,
         };
@@ -246,6 +251,13 @@ impl Site {
             .percent
     }
 
+    /// Simulates a user who sets a room's volume.
+    fn set_volume(&mut self, n: usize, percent: u16) {
+        *self.volume(n) = percent;
+        self.revision += 1;
+        self.nodes[n].set_by_hand = Some(self.revision);
+    }
+
     /// Runs until this time, and asserts what was done meanwhile.
     #[track_caller]
     fn expect(&mut self, until: &str, expected: &[&str]) {
@@ -299,6 +311,11 @@ impl Site {
             saved: &self.saved,
             own: (NodeId(n as u64), &node.presence),
             others: &Vec::from_iter(others.map(|(n, other)| (NodeId(n as u64), &other.presence))),
+            usual_station: node.usual_station.as_deref(),
+            volume: OwnVolume {
+                percent: node.presence.speaker.map_or(0, |own| own.volume.percent),
+                set_by_hand: node.set_by_hand,
+            },
             keeps_volume: node.presence.is_resident,
             has_library: true,
             is_on_air: air.is_some(),

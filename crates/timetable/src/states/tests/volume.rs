@@ -19,15 +19,15 @@ fn a_single_time_holds_from_the_day_on_which_it_was_added() {
 }
 
 #[test]
-fn the_end_of_a_span_restores_the_scheduled_volume() {
+fn the_end_of_a_span_restores_a_manual_volume_and_not_the_scheduled_one_before_that() {
     let rules = [("mon 08:00", Volume(60)), ("12:00-14:00", Volume(80))];
     let mut site = Site::new(1, "1 07:00", &rules);
     site.run("6 11:00");
     site.log.clear();
-    *site.volume(0) = 50;
+    site.set_volume(0, 50);
     site.expect(
         "6 15:00",
-        &["6 12:00:00 0 volume 80", "6 14:00:00 0 volume 60"],
+        &["6 12:00:00 0 volume 80", "6 14:00:00 0 volume 50"],
     );
 }
 
@@ -35,7 +35,7 @@ fn the_end_of_a_span_restores_the_scheduled_volume() {
 fn the_volume_from_before_adjacent_spans_is_restored_even_after_a_restart() {
     let rules = [("20:00-22:00", Volume(50)), ("22:00-06:00", Volume(20))];
     let mut site = Site::new(1, "1 12:00", &rules);
-    *site.volume(0) = 70;
+    site.set_volume(0, 70);
     site.expect(
         "1 23:00",
         &["1 20:00:00 0 volume 50", "1 22:00:00 0 volume 20"],
@@ -54,6 +54,9 @@ fn a_change_by_hand_survives_edits_clock_steps_and_the_restart_of_a_resident() {
         "1 08:00:30",
         &["1 08:00:00 0 volume 60", "1 08:00:00 1 volume 60"],
     );
+    for n in 0..2 {
+        site.set_volume(n, 20);
+    }
     site.set_clock("1 07:59");
     site.expect("1 09:00", &[]);
     site.add("22:00", Volume(30));
@@ -93,17 +96,6 @@ fn disabling_a_span_returns_to_the_rule_that_still_covers_the_time() {
         site.change(1, |rule| rule.is_enabled = false);
         site.expect("1 13:00", &["1 11:00:00 0 volume 50"]);
     }
-}
-
-#[test]
-fn a_room_follows_the_spans_of_the_station_that_it_is_on() {
-    let mut site = Site::new(2, "1 07:00", &[("08:00-23:00", Volume(40))]);
-    site.change(0, |rule| rule.station = Some("bar".into()));
-    site.expect("1 12:00", &[]);
-    site.nodes[1].presence.station = Some("bar".into());
-    site.expect("1 13:00", &["1 12:00:00 1 volume 40"]);
-    site.nodes[1].presence.station = None;
-    site.expect("1 23:30", &["1 13:00:00 1 volume 100"]);
 }
 
 #[test]
@@ -182,6 +174,7 @@ fn a_new_volume_applies_at_once_although_its_rule_started_yesterday() {
     site.expect("2 01:00", &["2 00:30:00 0 volume 20"]);
     site.change(0, |rule| rule.action = Volume(70));
     site.expect("2 02:00", &[]);
+    site.set_volume(0, 100);
     site.boot(0);
     site.expect("2 03:00", &["2 02:00:00 0 volume 20"]);
 }
@@ -190,7 +183,7 @@ fn a_new_volume_applies_at_once_although_its_rule_started_yesterday() {
 fn a_room_that_was_off_ends_a_span_whose_rule_has_since_been_moved_or_removed() {
     for is_removed in [false, true] {
         let mut site = Site::new(1, "1 12:00", &[("20:00-23:00", Volume(40))]);
-        *site.volume(0) = 70;
+        site.set_volume(0, 70);
         site.expect("1 22:30", &["1 20:00:00 0 volume 40"]);
         site.cut_power();
         site.expect("2 09:00", &[]);
