@@ -13,6 +13,7 @@ use super::tracker::Snapshot;
 
 use crate::rule::is_station_of_rooms;
 use crate::{Rule, RuleId};
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::SpeakerId;
 
 /// The rules that set this room's volume, and what they have done so far.
@@ -98,8 +99,9 @@ impl RoomVolume {
     ) -> (Vec<Start>, Timestamp) {
         // A room that leaves a station keeps the volume of its span until the span ends.
         let keep = |rule: &Rule| {
+            let is_for_station = rule.rooms.is_empty() || rule.music().is_some();
             rule.volume().is_some()
-                && (place.obeys(rule) || rule.rooms.is_empty() && record.has_span(rule.id))
+                && (place.obeys(rule) || is_for_station && record.has_span(rule.id))
         };
         let start = |state: State| {
             let rule = table.rule(state.rule)?;
@@ -141,7 +143,11 @@ impl Place {
 
     /// Whether a rule applies now. While the room plays a rule's music of its own, those of its usual station wait for its return.
     fn obeys(&self, rule: &Rule) -> bool {
-        if self.station.as_deref().is_some_and(is_station_of_rooms) {
+        if let Some(own) = rule.music_station().filter(|_| !rule.rooms.is_empty()) {
+            // The volume of music for chosen rooms is not meant for what they play until that has started.
+            let station = self.station.as_deref();
+            station.is_some_and(|station| is_same_name(station, &own)) && self.is_under(rule)
+        } else if self.station.as_deref().is_some_and(is_station_of_rooms) {
             self.is_addressed_on(&self.station, rule)
         } else {
             self.is_under(rule)

@@ -293,15 +293,19 @@ impl TimetableService {
                     request.request.keep_wishes = keep_wishes;
                     let station = request.station.as_deref().unwrap_or_default();
                     let hours = self.states.hours(station, cx.site);
-                    if hours
-                        .and_then(|hours| hours.open)
-                        .is_some_and(|(open, _)| open == id)
-                    {
+                    let open = hours.and_then(|hours| hours.open);
+                    let is_open = open.is_some_and(|(open, _)| open == id);
+                    // An open rule has set its volume already, and somebody may have changed that since.
+                    let volume = rule.volume().filter(|_| !is_open);
+                    if is_open {
                         let (key, value) = Source::restart_field(number, station);
                         // This fails only if the document is full, and the music plays all the same.
                         let _ = cx.site.write(vec![(key, Some(value))]);
                     }
-                    if let Some(reply) = self.room_trials.handle_request(rule, reply, cx.site) {
+                    if let Some(reply) = self
+                        .room_trials
+                        .handle_request(rule, volume, reply, cx.site)
+                    {
                         self.outputs
                             .push_back(Output::Request(Call { request, reply }.into()));
                     }

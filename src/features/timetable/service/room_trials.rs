@@ -1,10 +1,13 @@
-//! Trials of music for chosen rooms. The rooms move to the rule's station once its music has started, and stay until the next boundary.
+//! The part of a music rule's trial that concerns rooms, and so has to wait until the music has started.
+//!
+//! The rooms take the rule's volume. Chosen rooms also move to its station, and stay until the next boundary.
 
 use jiff::Timestamp;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::context::{Output, Outputs};
 use super::states::POLLS_EVERY;
+use super::trials::try_volume;
 use crate::api::error::RequestError;
 use crate::api::request::{PendingResponse, Reply};
 use crate::features::library::request::Enqueued;
@@ -26,6 +29,7 @@ pub(super) struct RoomTrials {
 
 struct Waiting {
     rule: Rule,
+    volume: Option<u16>,
     response: PendingResponse<Enqueued>,
     reply: Reply<Trial>,
 }
@@ -35,13 +39,14 @@ impl RoomTrials {
     pub(super) fn handle_request(
         &mut self,
         rule: &Rule,
+        volume: Option<u16>,
         reply: Reply<Trial>,
         site: &Site,
     ) -> Option<Reply<Enqueued>> {
-        if rule.rooms.is_empty() {
+        if rule.rooms.is_empty() && volume.is_none() {
             return Some(reply.map(|songs: Enqueued| Trial::Music(songs.into())));
         }
-        if speakers_of(rule, &site.view()).next().is_none() {
+        if !rule.rooms.is_empty() && speakers_of(rule, &site.view()).next().is_none() {
             let why = "none of this rule's rooms is running and can be moved; see lanradio rooms";
             reply.refuse(RequestError::Invalid(why.into()));
             return None;
@@ -54,6 +59,7 @@ impl RoomTrials {
         let rule = rule.clone();
         self.waiting.push(Waiting {
             rule,
+            volume,
             response,
             reply,
         });
@@ -80,6 +86,10 @@ impl RoomTrials {
                 }
             };
             let result = started.and_then(|songs| {
+                if let Some(percent) = trial.volume {
+                    // This fails if the station has no room, and its music plays all the same.
+                    let _ = try_volume(&trial.rule, percent, site, now);
+                }
                 lend_rooms(&trial.rule, table, time, site, now)?;
                 Ok(Trial::Music(songs.into()))
             });

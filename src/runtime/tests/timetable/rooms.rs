@@ -116,6 +116,7 @@ fn bedroom_with_old_music() -> (World, Id) {
 fn for_bedroom(when: &str, music: &str) -> Rule {
     Rule {
         rooms: vec!["bedroom".into()],
+        music_volume: Some(30),
         ..play(when, music, false)
     }
 }
@@ -132,7 +133,7 @@ fn room_plays_on_while_the_radio_of_its_rule_is_down() {
         vec![for_bedroom("06:17-07:00", "radio:News")],
     );
     world.run(60.0);
-    assert_eq!(place(&mut world, bedroom).0, "-");
+    assert_eq!(place(&mut world, bedroom), ("-".into(), 100));
     assert_eq!(gain(&world, bedroom), 1.0);
 }
 
@@ -171,7 +172,7 @@ fn trial_moves_the_room_until_the_next_boundary() {
     };
     world.ask(bedroom, request).unwrap();
     world.run(30.0);
-    assert_eq!(place(&mut world, bedroom).0, STATION);
+    assert_eq!(place(&mut world, bedroom), (STATION.into(), 30));
     assert!(world[bedroom].songs().contains(&"alto"));
     world.run(25.0);
     assert_eq!(place(&mut world, bedroom).0, "-");
