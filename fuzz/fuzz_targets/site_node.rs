@@ -53,7 +53,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let mut seeds = vec![
         [
             chunk(0, file),
-            chunk(0, b"LRS\x02"),
+            chunk(0, b"LRS\x03"),
             chunk(40 << 2 | WAIT, &[]),
         ]
         .concat(),

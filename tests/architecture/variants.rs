@@ -11,7 +11,7 @@ use proc_macro2::{TokenStream, TokenTree};
 use crate::sources;
 
 /// The protocol that `VARIANTS` describes.
-const RECORDED_PROTOCOL: u8 = 2;
+const RECORDED_PROTOCOL: u8 = 3;
 
 /// The numbers of each enum's variants. They change only together with `RECORDED_PROTOCOL`.
 const VARIANTS: &[(&str, &str)] = &[
@@ -20,7 +20,7 @@ const VARIANTS: &[(&str, &str)] = &[
     ("core::station::queue::history::EditKind", "0 1 2"),
     (
         "core::station::queue::op::Op",
-        "0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20",
+        "0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21",
     ),
     ("core::station::queue::op::Place", "0 1 2 3 4 5 6"),
     ("core::station::queue::op::Presence", "0 1 2"),
@@ -37,7 +37,7 @@ const VARIANTS: &[(&str, &str)] = &[
         "wire::command::Change",
         "0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20",
     ),
-    ("wire::command::Refusal", "0 1 2 4 5 6 7 8 9"),
+    ("wire::command::Refusal", "0 1 2 4 5 6 7 8 9 10"),
     ("wire::command::Repeat", "0 1 2"),
     ("wire::command::UndoTarget", "0 1"),
     ("wire::control::EndReason", "0 1 2 3"),

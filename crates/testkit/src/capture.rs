@@ -268,7 +268,7 @@ impl Frame {
         assert_eq!(bytes[16], 0x1e, "element 1 with 15 bytes");
         assert_eq!(
             bytes[payload - 4..payload - 1],
-            [0x40, 2, 0x50],
+            [0x40, 3, 0x50],
             "protocol and cut"
         );
         Frame {

@@ -26,7 +26,7 @@ pub fn garbage(genuine: &[u8], number: u32) -> Vec<u8> {
         8 => bytes.clear(),
         // A control message: the header, an array with a message number, then anything.
         _ => {
-            bytes = [b'L', b'R', b'C', 2, 0x82, (random() % 10) as u8]
+            bytes = [b'L', b'R', b'C', 3, 0x82, (random() % 10) as u8]
                 .into_iter()
                 .chain((0..random() % 60).map(|_| random() as u8))
                 .collect()

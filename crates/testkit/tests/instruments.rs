@@ -29,7 +29,7 @@ fn encoded(music: &music::Music) -> Vec<Packet> {
         payload.extend([
             9, 9, 9, 9, 0xbe, 0xde, 0, 5, 0x1e, 0, 0, 0, 1, 7, 7, 7, 7, 1, 2, 3, 0, 0, 0, 0,
         ]);
-        payload.extend([0x40, 2, 0x50, 0]);
+        payload.extend([0x40, 3, 0x50, 0]);
         payload.extend(encoder.encode_vec_float(chunk, 1500).unwrap());
         let at = "10.77.0.1:5004".parse().unwrap();
         packets.push(Packet {

@@ -570,7 +570,7 @@ mod tests {
         let table = [
             ("empty", vec![], ControlError::Empty),
             ("volume", unchecked(&loud), ControlError::Range("volume")),
-            ("protocol 3", b"LRC\x03".into(), ControlError::Protocol(3)),
+            ("protocol 4", b"LRC\x04".into(), ControlError::Protocol(4)),
             (
                 "too long",
                 [good.clone(), vec![0; MAX_BYTES]].concat(),
@@ -578,12 +578,12 @@ mod tests {
             ),
             (
                 "variant 99",
-                b"LRC\x02\x81\x18\x63".into(),
+                b"LRC\x03\x81\x18\x63".into(),
                 ControlError::Unknown(99),
             ),
             (
                 "variant of two bytes",
-                b"LRC\x02\x81\x19\x01\x2c".into(),
+                b"LRC\x03\x81\x19\x01\x2c".into(),
                 ControlError::Unknown(300),
             ),
             (

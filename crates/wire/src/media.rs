@@ -348,7 +348,7 @@ mod tests {
             0x90, 0xe0, 0x11, 0x22, 0x55, 0x66, 0x77, 0x88, 1, 2, 3, 4,
             0xbe, 0xde, 0, 5,
             0x1e, 0, 0, 0, 1, 0xa1, 0xa2, 0xa3, 0xa4, 0xb1, 0xb2, 0xb3, 8, 0xc1, 0xc2, 0xc3,
-            0x40, 2, 0x50, 0xd1,
+            0x40, 3, 0x50, 0xd1,
             0xfc, 0xff,
         ];
         let packet = packet(&[0xfc, 0xff]).after(ShortCut(0xd1));
@@ -413,7 +413,7 @@ mod tests {
                 with(32, 0x43),
                 MediaError::Extension(20),
             ),
-            ("a later protocol", with(33, 3), MediaError::Protocol(3)),
+            ("a later protocol", with(33, 4), MediaError::Protocol(4)),
             ("no protocol", with(32, 0), MediaError::Protocol(1)),
             (
                 "no payload",

@@ -7,7 +7,7 @@
 use crate::control_error::ControlError;
 
 /// The protocol of this program. It rises only for a change that a reader cannot skip.
-pub const PROTOCOL: u8 = 2;
+pub const PROTOCOL: u8 = 3;
 /// The protocol of releases 0.1.0 to 0.1.5, which did not state a number.
 pub const FIRST_PROTOCOL: u8 = 1;
 /// The size of a datagram's header.
@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn headers_are_as_specified() {
-        let expected = [*b"LRC\x02", *b"LRS\x02", *b"LRD\x02", *b"LRQ\x02"];
+        let expected = [*b"LRC\x03", *b"LRS\x03", *b"LRD\x03", *b"LRQ\x03"];
         assert_eq!(Family::ALL.map(Family::header), expected);
     }
 

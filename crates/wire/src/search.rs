@@ -146,11 +146,11 @@ mod tests {
 
     #[test]
     fn layout_is_as_specified() {
-        assert_eq!(QUERY.to_bytes()[..9], *b"LRQ\x02\x83\x00\x07\xf5\x00");
+        assert_eq!(QUERY.to_bytes()[..9], *b"LRQ\x03\x83\x00\x07\xf5\x00");
         let bytes = here("239.1.2.3:5004").to_bytes();
         assert_eq!(
             bytes,
-            b"LRQ\x02\x82\x01\x83\x82\x00\x82\x44\xef\x01\x02\x03\x19\x13\x8c\x09\xf5"
+            b"LRQ\x03\x82\x01\x83\x82\x00\x82\x44\xef\x01\x02\x03\x19\x13\x8c\x09\xf5"
         );
     }
 

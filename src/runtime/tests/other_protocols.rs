@@ -78,13 +78,13 @@ fn older_sender_is_named_and_changes_nothing() {
 
 #[test]
 fn newer_listener_is_named_behind_a_passphrase() {
-    is_named_and_changes_nothing(3, Some(1), false, NEWER);
+    is_named_and_changes_nothing(4, Some(1), false, NEWER);
 }
 
 #[test]
 #[ignore = "slow"]
 fn senders_and_listeners_of_any_protocol_are_named_with_or_without_a_passphrase() {
-    for (protocol, text) in [(1, OLDER), (3, NEWER), (u8::MAX, NEWER)] {
+    for (protocol, text) in [(1, OLDER), (2, OLDER), (4, NEWER), (u8::MAX, NEWER)] {
         for (number, sends) in [
             (None, false),
             (None, true),
@@ -98,7 +98,7 @@ fn senders_and_listeners_of_any_protocol_are_named_with_or_without_a_passphrase(
 
 #[test]
 fn frames_of_another_protocol_are_not_played_even_without_a_heartbeat() {
-    for protocol in [1, 3] {
+    for protocol in [1, 4] {
         let mut world = World::with(&["old"]);
         let room = world.listen("hall", &flags());
         world[room].blocked = &[Channel::Control, Channel::Directory];

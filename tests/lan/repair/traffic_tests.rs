@@ -19,7 +19,7 @@ pub(crate) fn media(seq: u16, sound: &[u8]) -> Vec<u8> {
     bytes.extend((960 * u32::from(seq)).to_be_bytes());
     bytes.extend([0, 0, 0, 7, 0xbe, 0xde, 0, 5, 0x1e]);
     bytes.extend([0, 0, 0, 1, 0, 0, 0, 9, 1, 2, 3, 0, 0, 0, 0]);
-    bytes.extend([0x40, 2, 0x50, 0]);
+    bytes.extend([0x40, 3, 0x50, 0]);
     bytes.extend(sound);
     bytes
 }

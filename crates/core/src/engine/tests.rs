@@ -434,7 +434,7 @@ fn multicast_nack_is_not_answered() {
 #[test]
 fn unknown_messages_and_other_protocols_are_counted() {
     let mut room = Room::new(true);
-    for datagram in [&b"LRC\x02\x81\x18\x63"[..], b"LRC\x03", b"\x01\x00"] {
+    for datagram in [&b"LRC\x03\x81\x18\x63"[..], b"LRC\x04", b"\x01\x00"] {
         room.send(0, Channel::Control, datagram);
     }
     let refused = room.computers[1].engine.statistics().rejected;

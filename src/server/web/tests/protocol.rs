@@ -13,12 +13,12 @@ fn request_is_served_unless_it_states_another_protocol() {
         stream.write_all(request.as_bytes()).unwrap();
         read_all(&stream)
     };
-    for header in ["", "Lanradio-Protocol: 2\r\n"] {
+    for header in ["", "Lanradio-Protocol: 3\r\n"] {
         assert!(respond(header).starts_with(b"HTTP/1.1 200"), "{header}");
     }
     for (stated, status, words) in [
-        ("1", 409, "the computer that asks runs an older"),
-        ("3", 409, "the computer that answers runs an older"),
+        ("2", 409, "the computer that asks runs an older"),
+        ("4", 409, "the computer that answers runs an older"),
         ("two", 400, "not a protocol number"),
     ] {
         let refusal = refusal_of(&respond(&format!("Lanradio-Protocol: {stated}\r\n")));
@@ -46,6 +46,6 @@ fn node_states_its_protocol_in_every_request() {
         let mut head = lines
             .map(Result::unwrap)
             .take_while(|line| !line.is_empty());
-        assert!(head.any(|line| line == "lanradio-protocol: 2"));
+        assert!(head.any(|line| line == "lanradio-protocol: 3"));
     }
 }
