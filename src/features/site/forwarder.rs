@@ -61,7 +61,7 @@ pub(crate) enum Standing {
     Following {
         /// The leader's UDP address, unless it is unknown or behind a bridge.
         leader: Option<SocketAddr>,
-        has_whole_queue: bool,
+        has_latest_queue: bool,
     },
 }
 
@@ -201,7 +201,12 @@ impl Forwarder {
 
     fn ask(&mut self, mut call: ForwardCall, asked: Remote, rest: VecDeque<Candidate>) {
         if self.waiting.len() >= MAX_JOBS {
-            return call.call.respond(Err(RequestError::TooManyRequests));
+            return match rest.back() {
+                Some(Candidate::Own) => {
+                    self.forward(call, [Candidate::Own].into(), RequestError::TooManyRequests)
+                }
+                _ => call.call.respond(Err(RequestError::TooManyRequests)),
+            };
         }
         let timeout = match enqueue_of(&mut call) {
             Some(enqueue) if enqueue.is_from_library() => ADDING_TIMEOUT,
@@ -257,9 +262,9 @@ impl Context<'_> {
             (
                 Answerer::Replica,
                 Standing::Following {
-                    has_whole_queue, ..
+                    has_latest_queue, ..
                 },
-            ) => Some(if has_whole_queue { 0 } else { others.len() }),
+            ) => Some(if has_latest_queue { 0 } else { others.len() }),
             (Answerer::Leader, _) => {
                 let first = others.first();
                 Some(usize::from(first.is_some_and(|node| {

@@ -95,7 +95,7 @@ pub(crate) fn standing(node: &Node, is_moving: bool) -> Standing {
     } else {
         Standing::Following {
             leader: leader_in_site(node),
-            has_whole_queue: node.plan().has_whole_queue(),
+            has_latest_queue: node.has_latest_queue(),
         }
     }
 }

@@ -292,14 +292,15 @@ fn number() -> Result<u64, Ack> {
 
 impl From<RequestError> for Ack {
     fn from(error: RequestError) -> Ack {
-        let is_refused_wish = matches!(
-            error,
-            RequestError::TooManyWishes(_)
-                | RequestError::AlreadyWished
-                | RequestError::MusicStopped
-                | RequestError::BehindRadio
-                | RequestError::BehindLive
-        );
+        // The refusal may come from the leader, and then has only its code.
+        let is_refused_wish = matches!(error, RequestError::BehindLive)
+            || matches!(
+                error.code(),
+                ErrorCode::TooManyWishes
+                    | ErrorCode::AlreadyWished
+                    | ErrorCode::MusicStopped
+                    | ErrorCode::RadioOnAir
+            );
         let code = match error.class() {
             _ if is_refused_wish => AckCode::Permission,
             ErrorClass::Invalid => AckCode::Argument,

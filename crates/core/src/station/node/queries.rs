@@ -22,6 +22,19 @@ impl Node {
         &self.ctx.config
     }
 
+    /// Whether this node has the whole queue, with every change that its leader has announced.
+    pub fn has_latest_queue(&self) -> bool {
+        let session = &self.ctx.session;
+        match &self.role {
+            Role::Following(follower) => {
+                session
+                    .sync
+                    .has_edition(&session.plan, follower.term, follower.edition)
+            }
+            _ => session.plan.has_whole_queue(),
+        }
+    }
+
     /// The other nodes of the station.
     pub fn roster(&self) -> &Roster {
         &self.ctx.session.roster
