@@ -78,6 +78,8 @@ pub struct Enqueue {
     pub keep_wishes: bool,
     /// If it replaces the queue, the current song fades into its first one.
     pub fade: bool,
+    /// The timetable has asked for it, and no person.
+    pub is_of_rule: bool,
     /// The songs go in random order.
     pub shuffle: bool,
     /// The songs repeat as a loop.
@@ -245,6 +247,7 @@ impl Enqueue {
             when: When::End,
             keep_wishes: false,
             fade: false,
+            is_of_rule: false,
             shuffle: false,
             repeat: false,
             interlude: false,

@@ -54,6 +54,7 @@ fn request_replacement(world: &mut World, host: usize, songs: &[u8]) -> Vec<Entr
         command: REQUEST,
         keeps_wishes: false,
         fades: false,
+        is_of_rule: false,
     };
     for n in songs {
         let song = world.new_song(host, *n, SONG_FRAMES);

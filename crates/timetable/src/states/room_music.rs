@@ -8,7 +8,6 @@ use std::ops::Range;
 
 use jiff::Timestamp;
 
-use super::holding::State;
 use super::interface::{FADE, Output, Ramp, Surroundings};
 use super::music::Station;
 use super::room_rules::RoomRules;
@@ -27,8 +26,17 @@ pub(super) struct RoomMusic {
     address: Option<(String, SpeakerId)>,
     /// When the music that the room is leaving has faded out.
     faded_at: Option<Instant>,
-    /// The station that the room was last seen on, and the id of the state whose music held there.
-    heard: Option<(Option<String>, Option<u64>)>,
+    heard: Option<Heard>,
+}
+
+/// The station that the room was last seen on, and its rule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Heard {
+    station: Option<String>,
+    /// The id of the state whose music held there.
+    open: Option<u64>,
+    /// That music had been started.
+    has_music: bool,
 }
 
 impl RoomMusic {
@@ -96,7 +104,7 @@ impl RoomMusic {
             outputs.push_back(Output::Lend(wanted));
         }
         let known = stations.iter().find(|known| known.is(station.as_deref()));
-        self.follow_start(station, known.and_then(Station::open_state), rules, outputs);
+        self.follow_start(station, known, rules, outputs);
     }
 
     /// The loan that the room should have. A rule takes the room only once its music has started, and until then the room plays on.
@@ -127,22 +135,32 @@ impl RoomMusic {
         current.filter(is_open).cloned()
     }
 
-    /// Wakes the room if a rule has started music on its station, and joins that rule's ramp.
+    /// Joins the ramp of a rule that has opened on the room's station, and wakes the room once that rule's music has started.
     fn follow_start(
         &mut self,
-        station: Option<String>,
-        open: Option<&State>,
+        name: Option<String>,
+        station: Option<&Station>,
         rules: Snapshot<'_>,
         outputs: &mut VecDeque<Output>,
     ) {
-        let heard = (station, open.map(|state| state.id));
-        let before = self.heard.replace(heard.clone());
-        let Some(state) = open.filter(|_| before != self.heard) else {
-            return;
+        let open = station.and_then(Station::open_state);
+        let heard = Heard {
+            station: name,
+            open: open.map(|state| state.id),
+            has_music: station.is_some_and(Station::has_music),
         };
-        if before.is_some_and(|(station, _)| station == heard.0) {
+        let before = self.heard.replace(heard.clone());
+        let has_stayed = before
+            .as_ref()
+            .is_some_and(|before| before.station == heard.station);
+        if has_stayed && heard.has_music && before != self.heard {
             outputs.push_back(Output::Wake);
         }
-        outputs.extend(rules.ramp_of(state).map(Output::FadeIn));
+        if !has_stayed || before.is_some_and(|before| before.open != heard.open) {
+            outputs.extend(
+                open.and_then(|state| rules.ramp_of(state))
+                    .map(Output::FadeIn),
+            );
+        }
     }
 }

@@ -78,6 +78,7 @@ pub(super) fn first_place(when: When, enqueue: &Enqueue) -> Place {
             command: enqueue.number,
             keeps_wishes: enqueue.keep_wishes,
             fades: enqueue.fade,
+            is_of_rule: enqueue.is_of_rule,
         },
     }
 }

@@ -1,8 +1,13 @@
 //! The starts of music that this node learns of: as the leader that carries them out, or as a sender that has just joined.
 
+use std::time::Duration;
+
 use super::Participant;
 use lanradio_core::station::node::Event;
 use lanradio_core::station::planner::Start;
+
+/// How long a sender takes to find its station, and to put its first sound on air.
+const COMES_UP_WITHIN: Duration = Duration::from_secs(10);
 
 /// The starts that have not been passed on.
 pub(super) struct Starts {
@@ -33,12 +38,16 @@ impl Starts {
 
 impl Participant {
     /// The start since the last call, if any. A `send` that joins a station counts, or its music would wait for ever behind that of
-    /// sleeping rooms. A resident's does not, because it also starts after a power cut.
+    /// sleeping rooms. What a resident sender brings when it comes up does not, because it also comes up after a power cut.
     pub(crate) fn take_start(&mut self, is_resident: bool) -> Option<Start> {
         let has_joined = std::mem::take(&mut self.starts.has_just_joined) && !is_resident;
-        self.starts
+        let start = self
+            .starts
             .latest
             .take()
-            .or(has_joined.then_some(Start::Change))
+            .or(has_joined.then_some(Start::Change));
+        let is_coming_up =
+            is_resident && self.role.sends() && self.now < self.woke_at + COMES_UP_WITHIN;
+        start.filter(|_| !is_coming_up)
     }
 }

@@ -159,14 +159,3 @@ impl TimetableService {
         }
     }
 }
-
-/// The station that this node's room returns to, or would be turned on to.
-pub(super) fn usual_station(site: &Site) -> Option<String> {
-    let id = site.presence().speaker?.id;
-    let view = site.view();
-    let mut rooms = view.rooms.iter().zip(view.last_stations(site.document()));
-    rooms.find_map(|(room, last)| {
-        let own = room.speakers.iter().find(|speaker| speaker.info.id == id)?;
-        Some(own.home.clone().or(last).unwrap_or_default())
-    })
-}

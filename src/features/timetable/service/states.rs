@@ -181,7 +181,7 @@ impl States {
         let site = &*cx.site;
         let plan = cx.node.plan();
         let others = site.neighbours().map(|node| (node.process, &node.presence));
-        let usual_station = super::rooms::usual_station(site);
+        let usual_station = usual_station(site);
         let surroundings = Surroundings {
             document: site.document(),
             revision: site.revision(),
@@ -248,6 +248,7 @@ impl States {
                 let failure = match library.replacement(&station, &name, shuffle, number, &saved) {
                     Ok(mut request) if !waits || MusicKind::is_radio(kind, &name.text, &saved) => {
                         request.request.fade = true;
+                        request.request.is_of_rule = true;
                         let doubt = library.doubt_about(&name).map(Notice::Warning);
                         outputs.extend(doubt.map(Output::from));
                         let reply = self.await_station(station, false, now).map(drop);
@@ -330,4 +331,15 @@ fn fate(node: &Node) -> Option<Fate> {
         _ if queue.is_paused_by_user() => Some(Fate::Paused),
         _ => Some(Fate::Playing),
     }
+}
+
+/// The station that this node's room returns to, or would be turned on to.
+fn usual_station(site: &Site) -> Option<String> {
+    let id = site.presence().speaker?.id;
+    let view = site.view();
+    let mut rooms = view.rooms.iter().zip(view.last_stations(site.document()));
+    rooms.find_map(|(room, last)| {
+        let own = room.speakers.iter().find(|speaker| speaker.info.id == id)?;
+        Some(own.home.clone().or(last).unwrap_or_default())
+    })
 }

@@ -68,9 +68,6 @@ impl Planning<'_> {
         if self.plan.queue().receipt(request).is_some() {
             return;
         }
-        if !fades {
-            self.report_start();
-        }
         self.plan.jump = None;
         self.planner.fades_outgoing = fades;
         let horizon = self.horizon();

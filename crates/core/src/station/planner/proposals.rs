@@ -48,8 +48,19 @@ impl Planning<'_> {
                         command,
                         keeps_wishes,
                         fades,
+                        is_of_rule,
                     },
-                ) => self.replace(entries, command, keeps_wishes, fades),
+                ) => {
+                    let is_repeated = self
+                        .plan
+                        .queue()
+                        .receipt(RequestId::Command(command))
+                        .is_some();
+                    if !is_of_rule && !is_repeated {
+                        self.report_start();
+                    }
+                    self.replace(entries, command, keeps_wishes, fades);
+                }
                 Op::Add(ref entries, _)
                     if entries
                         .iter()

@@ -190,6 +190,9 @@ pub enum Place {
         /// The current song fades into the first new one.
         #[n(2)]
         fades: bool,
+        /// The timetable has asked for it, and no person.
+        #[n(3)]
+        is_of_rule: bool,
     },
 }
 
