@@ -1,9 +1,10 @@
-//! A resident's check, when it is new in a site, of whether it replaces a speaker that is offline.
+//! A speaker's checks when it is new in a site: whether it replaces one that is offline, or forms a pair with one that is running.
 //!
 //! A rename or an import decides that itself. This covers a speaker that arrives with its name: from `--name`, or from a set-up on a desk.
 
 use super::schema::{MUTED, VOLUME};
 use super::{SETTLES_AFTER, Site, edits};
+use lanradio_wire::directory::is_same_name;
 
 impl Site {
     /// Checks once, as soon as this node has a name and knows the site's document and its running nodes.
@@ -23,6 +24,33 @@ impl Site {
         self.arrived_at = None;
         // If the document is full, the two speakers stay listed as one room.
         let _ = self.write(changes);
+    }
+
+    /// Gives a speaker whose volume nobody has set that of its room's other speakers, if they are quieter. It checks once, because a rule
+    /// reaches the halves of a pair at different times.
+    pub(super) fn review_pair(&mut self) {
+        if !self.is_settled(self.now) || std::mem::replace(&mut self.has_looked_for_pair, true) {
+            return;
+        }
+        let Some((speaker, own)) = self.speaker.as_ref().zip(self.presence.speaker) else {
+            return;
+        };
+        let stamp = speaker.row(&self.document).stamp(VOLUME);
+        if !own.is_named
+            || speaker.is_volume_fixed()
+            || stamp.is_some_and(|stamp| stamp.counter > 0)
+        {
+            return;
+        }
+        let others = self.neighbours().map(|node| &node.presence);
+        let namesakes = others.filter(|node| is_same_name(&node.name, &self.presence.name));
+        let speakers = namesakes
+            .filter_map(|node| node.speaker)
+            .filter(|other| other.is_named);
+        let lowest = speakers.map(|other| other.volume.percent).min();
+        if let Some(percent) = lowest.filter(|percent| *percent < own.volume.percent) {
+            self.handle_volume_rule(percent);
+        }
     }
 
     /// Whether another node has the same document, or none is running.

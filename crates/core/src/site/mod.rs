@@ -87,7 +87,7 @@ pub use neighbours::Neighbour;
 use neighbours::Neighbours;
 pub use networks::{MAX_GUEST_NETWORKS, Network};
 pub use origins::{ADDRESSES, Origin};
-pub use overrides::{Hearers, Occasion, Overrides, Playing, TemporaryMove};
+pub use overrides::Hearers;
 pub use pending::Confirmation;
 use pending::Pending;
 pub use refusal::Refusal;
@@ -97,7 +97,9 @@ pub(crate) use schema::QUEUES;
 pub use schema::{
     Flags, Loan, MAX_CROSSFADE_MS, MAX_SLEEP_TIMER, MAX_WISH_LIMIT, OFF, Settings, Sleep, Tuning,
 };
-pub use schema::{WayBack, temporary_moves, temporary_stations};
+pub use schema::{
+    Occasion, Overrides, Playing, TemporaryMove, WayBack, temporary_moves, temporary_stations,
+};
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Room, Running, SpeakerView, Station, View, has_id};
@@ -143,6 +145,7 @@ pub struct Site {
     answers: Budget,
     /// When a resident next checks its own rows; `None` while they are known to be right.
     record_at: Option<Instant>,
+    has_looked_for_pair: bool,
     /// Counts the changes of anything in the [`View`].
     revision: u64,
     random: Random,
@@ -213,6 +216,7 @@ impl Site {
             conflicts: Conflicts::default(),
             answers: Budget::of(MAX_ANSWERS_PER_SECOND),
             record_at: None,
+            has_looked_for_pair: false,
             revision: 0,
             random: Random::new(config.seed),
             outputs: VecDeque::new(),
@@ -304,6 +308,7 @@ impl Site {
         }
         self.review_identity();
         self.review_arrival();
+        self.review_pair();
         self.advance_edits();
         self.store();
         self.gossip();

@@ -212,6 +212,8 @@ impl Record {
             Some((rule, percent)) if rule == state.rule => {
                 percent == start.percent && !self.precedes(state)
             }
+            // Music for a room arrives after a rule for all rooms that has the same time.
+            _ if start.is_named && state.boundary == self.single_at => false,
             // The removal of a later rule must not bring this one back.
             _ => state.boundary <= self.single_at && state.at <= self.at,
         }

@@ -3,6 +3,7 @@
 //! Any node may have written a value, so one of the wrong type or out of range counts as not set.
 
 mod loans;
+mod overrides;
 mod sleep;
 mod stations;
 mod tunings;
@@ -18,6 +19,8 @@ use lanradio_wire::room::{MAX_VOLUME, Volume};
 use lanradio_wire::site::{self, Field, Fixed, Key, Presence, Speaker, SpeakerId, Stamp, Value};
 pub use loans::Loan;
 pub(super) use loans::StoredLoan;
+pub(super) use overrides::Override;
+pub use overrides::{Occasion, Overrides, Playing, TemporaryMove, temporary_moves};
 pub use sleep::{MAX_SLEEP_TIMER, Sleep};
 pub use stations::temporary_stations;
 pub(super) use stations::{
@@ -25,7 +28,7 @@ pub(super) use stations::{
     record_temporary_station, station_key, stations,
 };
 pub(super) use tunings::RoomTunings;
-pub use tunings::{WayBack, temporary_moves};
+pub use tunings::WayBack;
 pub(super) use volumes::Mute;
 
 /// One row for each speaker, by its id.

@@ -7,12 +7,9 @@
 use std::collections::BTreeMap;
 
 use super::{
-    FIXED_NAME, LAST_STATION, OFF, Row, STATION, Sleep, StoredLoan, Tuning, WAY_BACK, is_name,
-    is_temporary_station, text,
+    FIXED_NAME, LAST_STATION, OFF, Row, STATION, StoredLoan, Tuning, WAY_BACK, is_name, text,
 };
 use crate::site::document::Document;
-use crate::site::overrides::{Override, Overrides, TemporaryMove};
-use lanradio_wire::NodeId;
 use lanradio_wire::site::{Stamp, Value};
 
 /// Where a room returns to after a temporary move.
@@ -29,36 +26,11 @@ pub(in crate::site) struct RoomTunings(BTreeMap<String, Tuned>);
 
 /// The effect of one move.
 #[derive(Clone)]
-struct Tuned {
-    stamp: Stamp,
-    tuning: Tuning,
-    way_back: Option<WayBack>,
+pub(super) struct Tuned {
+    pub(super) stamp: Stamp,
+    pub(super) tuning: Tuning,
+    pub(super) way_back: Option<WayBack>,
     last_station: Option<String>,
-}
-
-/// The moves that an occasion may end.
-pub fn temporary_moves(document: &Document) -> impl Iterator<Item = TemporaryMove> {
-    Row::having(document, STATION).filter_map(|row| {
-        let tuned = row.own_tuning()?;
-        Some(TemporaryMove {
-            key: row.key(STATION)?,
-            stamp: tuned.stamp,
-            entry: tuned.as_override(document)?,
-        })
-    })
-}
-
-impl Tuned {
-    /// The override that this move is; `None` if it lasts.
-    fn as_override(&self, document: &Document) -> Option<Override> {
-        match (&self.tuning, self.way_back.clone()) {
-            (tuning, Some(way_back)) => Some(Override::Away(tuning.clone(), way_back)),
-            (Tuning::Station(name), None) if is_temporary_station(document, name) => {
-                Some(Override::Visit(name.clone()))
-            }
-            _ => None,
-        }
-    }
 }
 
 impl WayBack {
@@ -92,32 +64,6 @@ impl RoomTunings {
 }
 
 impl Row<'_> {
-    /// The overrides of this speaker, which runs as `process` unless it is offline.
-    pub(in crate::site) fn overrides(
-        &self,
-        room: Option<&str>,
-        rooms: &RoomTunings,
-        process: Option<NodeId>,
-    ) -> Overrides {
-        let tuned = self.latest_tuning(room, rooms);
-        let moved = tuned
-            .as_ref()
-            .and_then(|tuned| tuned.as_override(self.document));
-        let lent = self
-            .loan(room, rooms)
-            .map(|stored| Override::Rule(stored.loan));
-        let sleep = Some(self.sleep(process)).filter(|sleep| *sleep != Sleep::Awake);
-        let usual = tuned.map(|tuned| match tuned.way_back {
-            Some(way_back) => Tuning::Station(way_back.home),
-            None => tuned.tuning,
-        });
-        let list = [moved, lent, sleep.map(Override::Sleep)];
-        Overrides {
-            usual: usual.unwrap_or_default(),
-            list: list.into_iter().flatten().collect(),
-        }
-    }
-
     /// The latest tuning of this speaker, or of a resident one in its `room`. A speaker that joins a room plays what that room plays.
     pub(in crate::site) fn tuning(
         &self,
@@ -161,13 +107,13 @@ impl Row<'_> {
         latest.map_or(0, |tuned| tuned.stamp.counter)
     }
 
-    fn latest_tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuned> {
+    pub(super) fn latest_tuning(&self, room: Option<&str>, rooms: &RoomTunings) -> Option<Tuned> {
         let of_room = room.and_then(|name| rooms.0.get(&name.to_lowercase()).cloned());
         let tunings = self.own_tuning().into_iter().chain(of_room);
         tunings.max_by_key(|tuned| tuned.stamp)
     }
 
-    fn own_tuning(&self) -> Option<Tuned> {
+    pub(super) fn own_tuning(&self) -> Option<Tuned> {
         let tuning = match self.name(STATION)? {
             OFF => Tuning::Off,
             station => Tuning::Station(station.into()),

@@ -61,7 +61,8 @@ impl Row<'_> {
 
     /// The stamp of the volume, if a person has set it. Every such edit writes the weight too, which a rule never does.
     pub(in crate::site) fn volume_edit(&self) -> Option<Stamp> {
-        self.value(VOLUME)?;
+        // A change of all rooms leaves a room without weight at 0, which may be a rule's.
+        self.value(VOLUME).filter(|_| self.weight() != Some(0))?;
         self.stamp(VOLUME)
             .filter(|stamp| self.stamp(WEIGHT) == Some(*stamp))
     }

@@ -278,3 +278,22 @@ fn muting_all_survives_a_rule_and_a_restart_but_is_no_part_of_a_backup() {
     world.edit(0, Edit::Import(values));
     assert_eq!(muted(world), [false, true, false]);
 }
+
+#[test]
+fn speaker_that_starts_with_the_name_of_a_quieter_one_takes_its_volume() {
+    for is_resident in [false, true] {
+        let world = &mut house(&[20]);
+        let second = world.add("0", is_resident);
+        world.start(second);
+        world.run(3 * SECOND);
+        assert_eq!(percents(world), [20, 20]);
+    }
+}
+
+#[test]
+fn change_of_all_rooms_is_no_edit_of_a_room_that_it_leaves_silent() {
+    let world = &mut house(&[50, 0]);
+    assert_eq!(turn_all(world, 0, To(60)), [60, 0]);
+    assert!(world.site(0).own_volume_edit().is_some());
+    assert_eq!(world.site(1).own_volume_edit(), None);
+}

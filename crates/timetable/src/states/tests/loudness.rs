@@ -105,6 +105,10 @@ fn situations() -> Vec<Situation> {
             vec![(7, Away("album")), (9, Move("")), (9, Is(25))]),
         ("a room with a rule's music of its own takes the volume on its return", vec![music("08:00-22:00", 60)],
             vec![(6, Hand(10)), (7, Away(LENT)), (9, Is(10)), (10, Move("")), (10, Is(60))]),
+        ("music for a room has its volume only once the room plays it", vec![Rule { rooms: vec!["room0".into()], ..music("07:00-12:00", 80) }],
+            vec![(6, Hand(10)), (8, Is(10)), (9, Away(LENT)), (9, Is(80)), (10, Move("")), (11, Is(80)), (13, Is(10))]),
+        ("and then beats a rule for all rooms at the same time", vec![all("07:00", 60), Rule { rooms: vec!["room0".into()], ..music("07:00", 15) }],
+            vec![(8, Is(60)), (8, Away(LENT)), (9, Is(15)), (10, Move("")), (11, Is(15))]),
         ("a single time for all rooms waits for the end of an exam", vec![exam(), all("08:00", 60)],
             vec![(9, Is(0)), (10, Restart), (11, Is(0)), (13, Is(60))]),
         ("so does a span", vec![exam(), hours()],
@@ -148,6 +152,7 @@ fn mark_of_release_0_2_0_keeps_a_manual_volume_and_the_one_to_restore() {
         at: at("1 08:00"),
         id: 1,
         detail: Some(70),
+        span: None,
     };
     site.write(0, Mark::volume_key(SpeakerId(0)), mark.value());
     site.set_volume(0, 10);
