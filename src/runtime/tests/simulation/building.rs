@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
+
 use super::checks::{Rule, Violation, violated};
 use super::model::{Model, Music, Setting};
 use crate::api::calls::AnyCall;
@@ -10,7 +12,7 @@ use crate::features::site::request::EditSite;
 use crate::features::station::request::{ChangeQueue, Stop};
 use crate::features::timetable::request::EditTimetable;
 use crate::runtime::tests::storage::Card;
-use crate::runtime::tests::world::WallClock;
+use crate::runtime::tests::world::{EPOCH_US, WallClock};
 use crate::runtime::tests::{Flags, Id, World, looped, resident};
 use lanradio_core::site::{Edit, SavedEdit};
 use lanradio_core::station::random::Random;
@@ -356,7 +358,7 @@ impl Building {
     }
 
     /// Makes a request at any room of the side, and waits for its effect.
-    fn command<R: Request>(
+    pub(super) fn command<R: Request>(
         &mut self,
         side: &Side,
         rule: Rule,
@@ -394,4 +396,8 @@ impl Building {
         self.listeners.insert(process, listener);
         process
     }
+}
+
+pub(super) fn true_time(at: Instant) -> Timestamp {
+    Timestamp::from_microsecond((EPOCH_US + at.as_micros()) as i64).unwrap()
 }

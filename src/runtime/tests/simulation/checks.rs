@@ -23,6 +23,7 @@ pub(super) enum Rule {
     Alarm,
     Edits,
     Music,
+    Loudness,
     PowerCuts,
     Clocks,
     Neighbours,

@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use super::bedtime::Outage;
 use super::breakdowns::Breakdown;
-use super::building::{Building, Side};
+use super::building::{Building, Side, true_time};
 use super::checks::{Rule, Violation, distance_in_loop, place_in_loop, violated};
 use super::model::{Music, Setting};
 use crate::features::timetable::request::GetSituation;
-use crate::runtime::tests::world::EPOCH_US;
 use crate::runtime::tests::{Flags, Id, flags, looped};
 use lanradio_timetable::{self as timetable, Action};
 use lanradio_wire::keys::{Key, Keyring};
@@ -45,6 +44,9 @@ pub(super) enum Mishap {
     Breakdown(Breakdown),
     /// The disks are slow, fail or hang while people make edits, and the building then loses power.
     BadDisks,
+    /// People set volumes, a limit, a sleep timer and wake-up music, and the night brings an outage. It leaves a rule and a library behind,
+    /// so no other mishap follows it.
+    Bedtime(Outage),
     /// Nothing breaks. People use the site, which must never list a problem.
     OrdinaryDay,
 }
@@ -82,6 +84,7 @@ impl Mishap {
             Mishap::Bell => building.ring_bell(&whole),
             Mishap::Breakdown(breakdown) => building.break_down(&mut whole, breakdown),
             Mishap::BadDisks => building.wear_out_disks(&mut whole),
+            Mishap::Bedtime(outage) => building.spend_night(&mut whole, outage),
             Mishap::OrdinaryDay => building.use_intact_site(&mut whole),
         }?;
         building.expect_music_of(&whole);
@@ -382,8 +385,4 @@ impl Building {
         }
         Ok(())
     }
-}
-
-fn true_time(at: Instant) -> Timestamp {
-    Timestamp::from_microsecond((EPOCH_US + at.as_micros()) as i64).unwrap()
 }

@@ -5,6 +5,7 @@
 //!
 //! To repeat a run and print its history: `LANRADIO_SEED=7 cargo test --profile optimised --lib one_seed -- --ignored --nocapture`.
 
+mod bedtime;
 mod breakdowns;
 mod building;
 mod checks;
