@@ -47,7 +47,7 @@ pub(crate) fn media_seeds() -> Vec<Vec<u8>> {
         with(1, 97),
         with(12, 0x10),
         with(32, 0x43),
-        with(33, 3),
+        with(33, 4),
         with(14, 0xff),
         good[..HEADER_BYTES].to_vec(),
         // Packets of other programs: two frames in one packet, frame lengths with padding, another codec, and invalid Opus.
