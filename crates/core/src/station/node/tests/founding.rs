@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::station::contest::{Background, Namesake};
+use crate::station::planner::Start;
 use lanradio_wire::election::Contender;
 use lanradio_wire::rtcp;
 use lanradio_wire::side::Side;
@@ -39,6 +40,7 @@ fn on_an_empty_group_a_node_asks_twice_and_is_on_air_after_250_ms() {
                 term,
                 reason: "founded"
             },
+            Event::Started(Start::First),
             Event::Track {
                 title: "title 0".into(),
                 artist: "artist".into(),
