@@ -254,16 +254,6 @@ impl Site {
         Ok(())
     }
 
-    /// Gives this node's speaker the volume of a rule. Each room applies its rules itself, so that is no edit.
-    pub fn handle_volume_rule(&mut self, percent: u16) {
-        if let Some(speaker) = &mut self.speaker {
-            let changes = speaker.handle_rule(percent, &self.document);
-            // If the document is full, the volume still applies.
-            let _ = self.write(changes);
-            self.handle_change();
-        }
-    }
-
     /// Whether somebody has removed or replaced this resident speaker.
     pub fn is_removed(&self, speaker: SpeakerId) -> bool {
         schema::Row::of_resident(&self.document, speaker).is_removed()

@@ -35,6 +35,16 @@ pub(super) struct OwnSpeaker {
 }
 
 impl Site {
+    /// Gives this node's speaker the volume of a rule. Each room applies its rules itself, so that is no edit.
+    pub fn handle_volume_rule(&mut self, percent: u16) {
+        if let Some(speaker) = &mut self.speaker {
+            let changes = speaker.handle_rule(percent, &self.document);
+            // If the document is full, the volume still applies.
+            let _ = self.write(changes);
+            self.handle_change();
+        }
+    }
+
     /// The volume of this node's speaker before any limit, in per cent.
     pub fn own_volume(&self) -> Option<u16> {
         Some(self.speaker.as_ref()?.volume.percent)
