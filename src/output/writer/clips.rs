@@ -13,6 +13,7 @@ use crate::output::device::feed::Due;
 use crate::output::gain::Gain;
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_timetable::alarm::Repeats;
+use lanradio_wire::room::Volume;
 use lanradio_wire::site::Channel;
 use lanradio_wire::time::{ClockMap, Instant};
 use lanradio_wire::{FRAME, TrackId, fade};
@@ -156,6 +157,14 @@ impl Output {
     /// The clips to play over the music.
     pub(crate) fn mixer(&mut self) -> &mut ClipMixer {
         &mut self.clips.mixer
+    }
+
+    /// Changes the volume. During silence that needs no ramp, with which the next sound would begin at the old volume.
+    pub fn set_volume(&mut self, volume: Volume) {
+        self.gain.set(self.sink.set_volume(volume));
+        if self.clips.flow == Flow::Nowhere {
+            self.gain.settle();
+        }
     }
 
     /// Changes the gain of the music, but not of clips and the alarm.
@@ -505,7 +514,7 @@ mod tests {
         run(&mut file, 0..200, true);
         sound_alarm(&mut file, ms(500), ms(200));
         run(&mut file, 200..700, true);
-        file.set_volume(lanradio_wire::room::Volume {
+        file.set_volume(Volume {
             percent: 200,
             is_muted: false,
         });

@@ -215,11 +215,6 @@ impl Output {
         self.tone.set(bass_db, treble_db);
     }
 
-    /// Changes the volume.
-    pub fn set_volume(&mut self, volume: Volume) {
-        self.gain.set(self.sink.set_volume(volume));
-    }
-
     /// Notes that no music follows for a while.
     pub fn pause(&mut self) {
         if !self.clips.handle_music_end() {
@@ -539,6 +534,18 @@ mod tests {
             reported_hole: false,
         };
         (output, blocks)
+    }
+
+    #[test]
+    fn sound_begins_at_the_volume_that_was_set_during_the_silence() {
+        let (mut output, blocks) = output(Sink::Pipe);
+        output.set_volume(Volume {
+            percent: 25,
+            is_muted: false,
+        });
+        output.write(&mut [0.5; FRAME_VALUES], Due::now(Instant::default()));
+        let block = blocks.try_recv().unwrap();
+        assert_eq!(block.iter().max(), Some(&4_096));
     }
 
     #[test]
