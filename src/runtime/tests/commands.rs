@@ -7,9 +7,11 @@ use std::time::Duration;
 use super::{Flags, World, flags, looped, no_standby};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
+use crate::features::library::request::When;
 use crate::features::station::participant::{Place, Role};
 use crate::features::station::request::{ChangeQueue, GetQueue, MayAnnounce, MayUpload, Stop};
 use crate::sources::song_list::Songs;
+use lanradio_wire::Channel;
 use lanradio_wire::command::Change;
 use lanradio_wire::control::State;
 
@@ -270,4 +272,28 @@ fn command_is_told_that_nothing_is_on_air_while_the_last_frames_play() {
         .err()
         .unwrap();
     assert_eq!(error.code(), RequestError::NothingOnAir.code());
+}
+
+#[test]
+fn pause_that_a_stopped_station_has_not_answered_leaves_the_next_one_playing() {
+    let mut world = World::with(&["old", "new"]);
+    let room = world.listen("room", &flags());
+    world.offer(room, &["new"]);
+    let sender = world.send("office", &["old"], &looped());
+    world.run(3.0);
+    world[sender].blocked = &[Channel::Unicast];
+    let pause = ChangeQueue {
+        number: 7,
+        change: Change::FadeOut,
+    };
+    let from = world[room].addr;
+    let mut response = world.call(from, room, pause);
+    world.run(0.05);
+    world.ask(sender, Stop).unwrap();
+    world.run(1.5);
+    world.pick(room, &["new"], When::End);
+    world.run(2.0);
+    assert_eq!(world[room].songs().last(), Some(&"new"));
+    assert!(!world.ask(room, GetQueue).unwrap().paused);
+    assert!(response.try_recv().unwrap().is_err());
 }

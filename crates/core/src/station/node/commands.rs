@@ -171,6 +171,17 @@ impl NodeContext {
         changes.any(|(_, change)| matches!(change, Change::Undo { .. }))
     }
 
+    /// Refuses the pauses that a station has left unanswered when it ended. They would otherwise pause the next one.
+    pub(super) fn refuse_pauses(&mut self) {
+        let changes = self.outbox.changes();
+        let pauses = changes.filter(|(_, change)| {
+            matches!(change, Change::Pause | Change::FadeOut | Change::Toggle)
+        });
+        for (number, _) in Vec::from_iter(pauses) {
+            self.answer_own(number, Err(Refusal::NothingPlays));
+        }
+    }
+
     pub(super) fn answer_own(&mut self, number: u64, outcome: Outcome) {
         let before = self.outbox.unanswered.len();
         self.outbox

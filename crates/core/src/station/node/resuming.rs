@@ -177,5 +177,8 @@ impl NodeContext {
         });
         let was_stopped = reason == EndReason::Stopped || self.session.plan.is_cleared();
         self.past.stopped_at = was_stopped.then_some(self.now);
+        if was_stopped {
+            self.refuse_pauses();
+        }
     }
 }
