@@ -128,7 +128,7 @@ function sourceText(queue) {
   const isIdle = !playingOf(queue);
   const { name = null, hours } = shownStation() ?? {};
   const time = hours?.until && siteTime(hours.until);
-  if (time && !hours.rule) return t('Opening hours start: {time}', { time });
+  if (time && !hours.rule && !visitorsOf(name).length) return t('Opening hours start: {time}', { time });
   if (isGuest()) return '';
   if (hours?.playing && !isIdle && !queue.last_lap) return time ? `${hours.music}, until ${time}` : hours.music;
   if (!hours?.rule && !visitorsOf(name).length) return '';

@@ -167,8 +167,8 @@ function specialDayFields(draft, set, schedule) {
   const dates = draft.kind === 'play' ? specialDates(draft, schedule.special_days) : [];
   if (!dates.length) return draft.isNormalOnly && choice;
   const effect = draft.isNormalOnly ? 'does not play' : 'also plays';
-  const hint = `The music ${effect} on ${count(dates.length, 'special day')} among these dates, starting with ${fullDate(dates[0])}.`;
-  return [choice, html`<p class="hint" role="status">${hint}</p>`];
+  const which = `${count(dates.length, 'special day')} among these dates${dates.length > 1 ? ', starting with' : ':'}`;
+  return [choice, html`<p class="note" role="status">The music ${effect} on ${which} ${fullDate(dates[0])}.</p>`];
 }
 
 /**
