@@ -159,7 +159,7 @@ impl Output {
         &mut self.clips.mixer
     }
 
-    /// Changes the volume. During silence that needs no ramp, with which the next sound would begin at the old volume.
+    /// Changes the volume. During silence the change is immediate, or the next sound would begin at the old volume.
     pub fn set_volume(&mut self, volume: Volume) {
         self.gain.set(self.sink.set_volume(volume));
         if self.clips.flow == Flow::Nowhere {

@@ -26,8 +26,8 @@ impl Site {
         let _ = self.write(changes);
     }
 
-    /// Gives a speaker whose volume nobody has set that of its room's other speakers, if they are quieter. It checks once, because a rule
-    /// reaches the halves of a pair at different times.
+    /// Turns a new speaker down to the volume of its pair, unless somebody has set its own. This runs only once, because a rule reaches
+    /// the halves of a pair at different times.
     pub(super) fn review_pair(&mut self) {
         if !self.is_settled(self.now) || std::mem::replace(&mut self.has_looked_for_pair, true) {
             return;

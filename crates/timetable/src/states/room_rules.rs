@@ -10,7 +10,7 @@ use crate::{Rule, Timetable};
 use lanradio_core::site::Loan;
 use lanradio_wire::site::SpeakerId;
 
-/// How many boundaries ahead to look for a room's return. Rules that follow each other for longer than that keep the room for good.
+/// How many boundaries ahead to look for a room's return. If rules hold the room beyond them, no return is promised.
 const MAX_BOUNDARIES: usize = 16;
 
 /// The music rules that concern one speaker.

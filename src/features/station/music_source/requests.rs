@@ -189,8 +189,8 @@ impl MusicSource {
         let seeds = RequestSeeds::of(enqueue.number, enqueue.shuffle);
         let node = member.engine.node();
         let queue = node.plan().queue();
-        // An idle station has nothing to lose, but the rooms that a rule is about to move to it do. Opening hours must end a pause even if
-        // only the fallback can play.
+        // An idle station has nothing to lose, unless a rule is about to move rooms to it. Opening hours must end a pause even if only
+        // the fallback can play.
         let takes_rooms = enqueue.is_of_rule && node.speaker().is_none();
         let is_at_stake =
             (is_on_air(node) || takes_rooms) && !(self.encoding.has_fallback && queue.is_paused());

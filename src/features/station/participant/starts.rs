@@ -37,8 +37,8 @@ impl Starts {
 }
 
 impl Participant {
-    /// The start since the last call, if any. A `send` that joins a station counts, or its music would wait for ever behind that of
-    /// sleeping rooms. What a resident sender brings when it comes up does not, because it also comes up after a power cut.
+    /// The start since the last call, if any. A `send` that joins a station counts, or its songs would wait for ever on a station whose
+    /// rooms sleep. A resident sender's first sound does not count, because that sender also starts after a power cut.
     pub(crate) fn take_start(&mut self, is_resident: bool) -> Option<Start> {
         let has_joined = std::mem::take(&mut self.starts.has_just_joined) && !is_resident;
         let start = self

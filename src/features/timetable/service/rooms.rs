@@ -53,7 +53,7 @@ impl TimetableService {
     ) {
         report.timetable = Summary::new(&self.table, self.digest, self.clock.source());
         let time = self.trusted_time(now);
-        // The rooms that leave a rule's station end its hours for those who watch it.
+        // A rule's station is shown as open only until its last room returns.
         let mut leaving = Vec::new();
         for (room, known) in report.rooms.iter_mut().zip(&view.rooms) {
             let main = known.main();

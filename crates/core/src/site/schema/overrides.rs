@@ -1,8 +1,8 @@
 //! What a speaker plays: its usual station, and the list of overrides that hold for now.
 //!
 //! [`Overrides::playing`] says what follows from the list, and [`Override::ends_at`] says which [`Occasion`] ends each entry. Only a loan
-//! ends by the rules and the time, which the timetable knows. Each override is stored in a column of its own, so that a move, a rule and a timer that are written at the
-//! same time all survive.
+//! ends by the rules and the time, which the timetable knows. Each override is stored in a column of its own, so that a move, a rule and a
+//! timer that are written at the same time all survive.
 
 use super::tunings::Tuned;
 use super::{Loan, RoomTunings, Row, STATION, Sleep, Tuning, WayBack, is_temporary_station, text};
@@ -104,7 +104,7 @@ impl Overrides {
 }
 
 impl Override {
-    /// Whether an occasion ends this. A sleeping speaker hears only of occasions on its own station.
+    /// Whether an occasion ends this override. For sleep, the caller checks that the occasion is on the speaker's station.
     pub(in crate::site) fn ends_at(&self, occasion: Occasion<'_>) -> bool {
         match (self, occasion) {
             (Override::Away(_, back), Occasion::Boundary(station, at_us)) => {

@@ -61,7 +61,7 @@ impl Row<'_> {
 
     /// The stamp of the volume, if a person has set it. Every such edit writes the weight too, which a rule never does.
     pub(in crate::site) fn volume_edit(&self) -> Option<Stamp> {
-        // A change of all rooms leaves a room without weight at 0, which may be a rule's.
+        // A change of all rooms leaves a silent room at 0. A rule may have silenced it, so that does not count as a person's choice.
         self.value(VOLUME).filter(|_| self.weight() != Some(0))?;
         self.stamp(VOLUME)
             .filter(|stamp| self.stamp(WEIGHT) == Some(*stamp))
