@@ -40,6 +40,21 @@ fn image_and_cue_sheet_play_as_tracks() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn code_page_of_a_playlist_follows_the_country_of_the_locale() {
+    let studio = Studio::new();
+    for name in ["Poème.wav", "Počme.wav"] {
+        studio.tone(name, 200, 440.0);
+    }
+    fs::write(studio.path("list.m3u"), b"Po\xE8me.wav\r\n").unwrap();
+    for (locale, title) in [("C.UTF-8", "Poème"), ("cs_CZ.UTF-8", "Počme")] {
+        let sender = studio.start_with(&[("LC_ALL", locale)], "send list.m3u --events -");
+        assert_eq!(sender.wait_event("track")["title"], title);
+        sender.finish().exits(0);
+    }
+}
+
+#[test]
 fn address_without_a_scheme_is_refused_before_the_station_starts() {
     let refused = Studio::new().run("send 127.0.0.1:8000/live").exits(1);
     refused

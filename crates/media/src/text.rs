@@ -2,22 +2,48 @@
 //!
 //! A declared encoding is often wrong: "Latin-1" may be UTF-8, or the author's own code page, such as a Cyrillic or Japanese one. chardetng
 //! guesses the code page, from all texts of a tag or a file together, because one word is too little to go by.
+//!
+//! An accent or two cannot tell Western from Central European, Baltic or Turkish text, so the computer's country decides between those.
+//! The country is set once for the process, because symphonia constructs the readers of tags, and gives them no arguments of ours.
 
 use std::borrow::Cow;
+use std::sync::OnceLock;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::Encoding;
 
 /// The most bytes that a guess is based on. Guessing is much slower than decoding.
 const MAX_SAMPLE_BYTES: usize = 64 << 10;
+/// Stands in for an unknown country. chardetng treats all Western countries alike.
+const WESTERN: [u8; 2] = *b"fr";
+
+static COUNTRY: OnceLock<[u8; 2]> = OnceLock::new();
 
 /// A file has zero bytes, which no readable text has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it is not a text, or is UTF-16 without a byte order mark; save it as UTF-8")]
 pub struct NotText;
 
+/// Sets the country whose code pages are preferred, by its two letters in lower case. Only the first call has an effect.
+pub fn set_country(country: [u8; 2]) {
+    COUNTRY.get_or_init(|| country);
+}
+
+/// The country whose code pages are preferred. It is a Western one unless another was set.
+pub fn country() -> [u8; 2] {
+    COUNTRY.get().copied().unwrap_or(WESTERN)
+}
+
 /// Guesses the code page of those `texts` that are not UTF-8.
 pub fn code_page<'a>(texts: impl IntoIterator<Item = &'a [u8]>) -> &'static Encoding {
+    code_page_in(Some(&country()), texts)
+}
+
+/// Guesses as [`code_page`] does on a computer in `country`. Without one, no code page is preferred.
+pub fn code_page_in<'a>(
+    country: Option<&[u8]>,
+    texts: impl IntoIterator<Item = &'a [u8]>,
+) -> &'static Encoding {
     let legacy = texts
         .into_iter()
         .filter(|text| str::from_utf8(text).is_err());
@@ -26,7 +52,7 @@ pub fn code_page<'a>(texts: impl IntoIterator<Item = &'a [u8]>) -> &'static Enco
     let sample = Vec::from_iter(sample.take(MAX_SAMPLE_BYTES).copied());
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&sample, false);
-    detector.guess(None, Utf8Detection::Allow)
+    detector.guess(country, Utf8Detection::Allow)
 }
 
 /// Decodes `bytes` with `code_page`, unless they have a byte order mark or are UTF-8. Invalid sequences become U+FFFD.
@@ -107,10 +133,6 @@ mod tests {
             (WINDOWS_1252, &["Kickstart My Heart", "Mötley Crüe"]),
             (WINDOWS_1252, &["¿Dónde estás, corazón?", "Año Nuevo"]),
             (WINDOWS_1252, &["Don’t Stop", "The “Quotes”"]),
-            (WINDOWS_1250, &["Dziś są moje urodziny", "Zażółć gęślą"]),
-            (WINDOWS_1250, &["Novosvětská", "Antonín Dvořák"]),
-            (WINDOWS_1250, &["Příliš žluťoučký kůň", "Jiří Suchý"]),
-            (WINDOWS_1254, &["Şımarık", "Barış Manço"]),
             (WINDOWS_1251, &["Группа крови", "Кино"]),
             (WINDOWS_1251, &["Звезда по имени Солнце", "Виктор Цой"]),
             (WINDOWS_1253, &["Τα παιδιά του Πειραιά", "Μελίνα"]),
@@ -129,13 +151,41 @@ mod tests {
     }
 
     #[test]
+    fn code_page_that_resembles_the_western_one_is_detected_in_its_country() {
+        for (country, encoding, texts) in [
+            (
+                "pl",
+                WINDOWS_1250,
+                ["Dziś są moje urodziny", "Zażółć gęślą"],
+            ),
+            ("cz", WINDOWS_1250, ["Novosvětská", "Antonín Dvořák"]),
+            ("cz", WINDOWS_1250, ["Příliš žluťoučký kůň", "Jiří Suchý"]),
+            ("tr", WINDOWS_1254, ["Şımarık", "Barış Manço"]),
+            ("pl", WINDOWS_1251, ["Группа крови", "Кино"]),
+        ] {
+            let bytes = texts.map(|text| encoding.encode(text).0);
+            let samples = bytes.iter().map(|bytes| &bytes[..]);
+            let found = code_page_in(Some(country.as_bytes()), samples);
+            assert_eq!(bytes.map(|bytes| decode(&bytes, found)), texts);
+        }
+    }
+
+    #[test]
+    fn country_stays_as_it_was_first_set() {
+        set_country(WESTERN);
+        set_country(*b"pl");
+        assert_eq!(country(), WESTERN);
+    }
+
+    #[test]
     fn single_western_name_is_read_as_windows_1252() {
         let names = "Beyoncé,Motörhead,Sigur Rós,Ænima,Håkan Hellström,Zoë,Mägo de Oz,Blue Öyster Cult,Queensrÿche,\
             Hüsker Dü,Röyksopp,José González,Céline Dion,Jónsi,Mö,Señorita,Déjà Vu,À la claire fontaine,Noël,Façade,Garçon,Über,\
             Schöne Grüße,Straße,Tränen,Größenwahn,Mañana,Corazón,Adiós,Canción del mariachi,São Paulo,Ação,Coração,Água de Beber,\
             Perché,Città vuota,Più bella cosa,L’été indien,Où va le monde,Cœur,Ça plane pour moi,Ålesund,Blåbær,Fjäril,Älskar,\
             Ólafur Arnalds,Águas de Março,Bésame mucho,Volaré,Amélie,Édith Piaf,Étude,Prélude,Für Elise,Dvořák,Träumerei,\
-            Clair de lune – Suite,Don’t,“Heroes”,It’s 5 o’clock,20 °C,½,© 1999,Rock ’n’ Roll,…Baby One More Time,Yé-yé,é,ü";
+            Clair de lune – Suite,Don’t,“Heroes”,It’s 5 o’clock,20 °C,½,© 1999,Rock ’n’ Roll,…Baby One More Time,Yé-yé,é,ü,\
+            Poème,Château,Così,La fête,Sirène,Rivière,Più";
         let wrong: Vec<String> = names
             .split(',')
             .map(str::trim)

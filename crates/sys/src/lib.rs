@@ -9,6 +9,7 @@ pub mod host;
 pub mod interface;
 pub mod interface_watch;
 pub mod lines;
+pub mod locale;
 pub mod process;
 pub mod querier;
 pub mod random;

@@ -2,9 +2,13 @@
 
 /// Whether the user's locale uses UTF-8. Without a locale, as in containers, UTF-8 is assumed.
 pub fn knows_utf8() -> bool {
+    locale().is_none_or(|locale| is_utf8(&locale))
+}
+
+/// The locale that the environment sets for characters.
+pub(crate) fn locale() -> Option<String> {
     let set = ["LC_ALL", "LC_CTYPE", "LANG"].map(|name| std::env::var(name).unwrap_or_default());
-    let locale = set.into_iter().find(|locale| !locale.is_empty());
-    locale.is_none_or(|locale| is_utf8(&locale))
+    set.into_iter().find(|locale| !locale.is_empty())
 }
 
 /// True for locales such as `de_DE.UTF-8` and `C.utf8`; false for `C`, `POSIX` and `de_DE`.

@@ -10,7 +10,7 @@ use encoding_rs::{
     WINDOWS_1257,
 };
 
-use lanradio_media::text::{code_page, decode};
+use lanradio_media::text::{code_page_in, decode};
 
 /// The code pages that chardetng confuses with Windows-1252.
 const NEARLY_WESTERN: [&Encoding; 4] = [WINDOWS_1250, WINDOWS_1257, ISO_8859_2, ISO_8859_4];
@@ -49,7 +49,8 @@ fn byte_order(bytes: &[u8]) -> &'static Encoding {
 }
 
 fn legacy_page(bytes: &[u8]) -> &'static Encoding {
-    match code_page([bytes]) {
+    // All computers must read the file alike, whatever their locales.
+    match code_page_in(None, [bytes]) {
         _ if has_kana(bytes) => SHIFT_JIS,
         guess if NEARLY_WESTERN.contains(&guess) && is_western(bytes) => WINDOWS_1252,
         guess => guess,

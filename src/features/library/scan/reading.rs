@@ -17,11 +17,12 @@ use lanradio_media::picture::Picture;
 use lanradio_media::source::SourceError;
 use lanradio_media::summary::Summary;
 use lanradio_media::tags::{AllTags, clean};
+use lanradio_media::text::country;
 use lanradio_sys::system::files::change_time;
 
 const FRAME: Duration = Duration::from_millis(20);
 /// Part of every stamp. Raise it when a release reads more from the same files, so that stored indexes are corrected by their next scan.
-const READER_VERSION: u64 = 2;
+const READER_VERSION: u64 = 3;
 
 /// Why a file is not listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +99,7 @@ pub(super) fn identify(
     })
 }
 
-/// A hash of a file's size and times, which is never 0 and the same in every process.
+/// A hash of a file's size and times, and of the country that its tags are read for. It is never 0, and does not change at a restart.
 ///
 /// It includes the change time, which the system sets even if a tag editor keeps the size and restores the modification time. It leaves out
 /// the numbers of the device and the inode, because those can differ with every mount of a FAT disk or a share.
@@ -109,7 +110,7 @@ pub(super) fn stamp_of(file: &Metadata) -> u32 {
         .and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     let modified_ns = modified.unwrap_or_default().as_nanos() as u64;
     let state = [file.len(), modified_ns, change_time(file), READER_VERSION].map(u64::to_be_bytes);
-    stamp_from(state.as_flattened())
+    stamp_from(&[state.as_flattened(), &country()].concat())
 }
 
 /// The stamp of a song, from that of its file and what its cue sheet says.

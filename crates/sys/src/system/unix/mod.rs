@@ -22,6 +22,8 @@ mod macos;
 #[cfg(target_os = "macos")]
 use macos as kernel;
 
+// systemd puts the computer's locale into the environment of every service.
+pub(crate) use crate::standard_error::locale;
 pub(crate) use kernel::{Bundle, boot_time, memory_bytes, notify, raise_priority, time, uptime};
 pub use kernel::{mounts, return_freed_memory, sound, trim_heap};
 

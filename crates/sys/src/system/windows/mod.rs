@@ -18,6 +18,7 @@ pub mod wait;
 use std::io;
 use std::time::Duration;
 
+use windows_sys::Win32::Globalization::GetSystemDefaultLocaleName;
 use windows_sys::Win32::System::Performance::{QueryPerformanceCounter, QueryPerformanceFrequency};
 use windows_sys::Win32::System::Registry::{HKEY_LOCAL_MACHINE, RRF_RT_REG_SZ, RegGetValueW};
 use windows_sys::Win32::System::SystemInformation::{ComputerNameDnsHostname, GetComputerNameExW};
@@ -66,6 +67,16 @@ pub(crate) fn host_name() -> String {
         unsafe { GetComputerNameExW(ComputerNameDnsHostname, name.as_mut_ptr(), &mut length) };
     let name = succeeded(status).map(|()| String::from_utf16_lossy(&name[..length as usize]));
     name.unwrap_or_default()
+}
+
+/// The "language for non-Unicode programs", which decides in what code page those save their files.
+pub(crate) fn locale() -> Option<String> {
+    // A name has at most 85 units, including its final zero.
+    let mut name = [0; 85];
+    // SAFETY: the call writes at most the given number of UTF-16 units.
+    let length = unsafe { GetSystemDefaultLocaleName(name.as_mut_ptr(), name.len() as i32) };
+    let length = usize::try_from(length - 1).ok()?;
+    Some(String::from_utf16_lossy(&name[..length]))
 }
 
 /// The resolver's search domains: the configured list, the computer's own domain, and the one from DHCP.
