@@ -376,6 +376,28 @@ fn damaged_frame_of_a_flac_is_silent() {
     );
 }
 
+/// A download that was allocated in advance has zeros where its pieces are missing. The readers pass over those without an error.
+#[test]
+#[ignore = "slow"]
+fn file_with_a_large_hole_is_reported_as_damaged() {
+    let folder = Studio::new();
+    for name in ["song.mp3", "song.flac"] {
+        let path = folder.path(name);
+        ffmpeg::encode(&path, 48_000, STEREO, 8.0, &[]).unwrap();
+        let whole = fs::read(&path).unwrap();
+        for (from, to) in [(2, 10), (2, 7)] {
+            let mut bytes = whole.clone();
+            bytes[whole.len() * from / 10..whole.len() * to / 10].fill(0);
+            fs::write(&path, bytes).unwrap();
+            let (values, failure) = drained(Source::open(&path).unwrap());
+            let played = values.len() as f64 / 96_000.0;
+            let text = failure.map(|error| error.to_string()).unwrap_or_default();
+            let expected = format!("has only {played:.1} s of the 8.0 s");
+            assert!(text.starts_with(&expected), "{name}, {to}: {text}");
+        }
+    }
+}
+
 /// A damaged frame also says where the next frame's data begin.
 #[test]
 fn damaged_mp3_frame_causes_no_noise() {

@@ -38,7 +38,7 @@ pub(super) struct Length {
     pub(super) exact: bool,
     /// How much a declared length may exceed the real one.
     pub(super) slack: u64,
-    /// True if an intact last packet proves that the file is complete. An excerpt of a FLAC file keeps the original's header.
+    /// True if intact packets prove that the file is complete. An excerpt of a FLAC file keeps the original's header.
     pub(super) trusts_intact_end: bool,
 }
 
@@ -129,8 +129,8 @@ impl Chosen {
         (!is_opus).then(|| samples_before_zero(start, base, rate))
     }
 
-    /// The declared length in seconds, if the source ended early, after `seconds`. `is_whole` is true if its last packet was intact. A
-    /// `rate` of 0 means that the file ended before its first packet, and selects the container's rate.
+    /// The declared length in seconds, if the source ended early, after `seconds`. `is_whole` is true if all its packets were intact.
+    /// A `rate` of 0 means that the file ended before its first packet, and selects the container's rate.
     pub(super) fn declared_beyond(&self, seconds: f64, rate: u32, is_whole: bool) -> Option<f64> {
         let length = self.length;
         let samples = length.known.filter(|_| length.exact)?;
@@ -235,7 +235,7 @@ pub(super) fn length_of(
     };
     let exact = match kind {
         // Without the encoder's own header the reader estimates from the bitrate.
-        _ if is_mpeg(format) => track.delay.is_some(),
+        _ if is_mpeg(format) => track.padding.is_some(),
         FORMAT_ID_ADTS => false,
         // Matroska declares the duration of the longest track, which may be the video.
         FORMAT_ID_MKV => format.tracks().len() == 1,
@@ -244,8 +244,12 @@ pub(super) fn length_of(
     Length {
         known: samples.checked_sub(begin),
         exact,
-        // ffmpeg counts the last packet as full.
         slack: match kind {
+            // The header may be miscounted, or leave out a short part that was joined to the file.
+            _ if is_mpeg(format) && track.delay.is_none() => {
+                samples / 20 + u64::from(params.sample_rate.unwrap_or(0))
+            }
+            // ffmpeg counts the last packet as full.
             FORMAT_ID_CAF => MAX_CAF_PACKET,
             FORMAT_ID_MKV if params.codec == CODEC_ID_OPUS => MAX_OPUS_SAMPLES as u64,
             _ => 0,

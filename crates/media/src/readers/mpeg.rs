@@ -1,7 +1,8 @@
 //! MPEG audio reader that continues to the last frame, whatever length the first frame declares.
 //!
 //! In a joined file, the "Xing" header in the first frame counts only the first part. The count is therefore an estimate, and is treated as
-//! exact only if bytes are missing. symphonia stops at that count, and at a change from mono to stereo.
+//! exact only if bytes are missing. If the file's size fits the count, much less sound means damage. symphonia stops at that count, and at a
+//! change from mono to stereo.
 //!
 //! Encoder delay and padding are removed if a LAME header specifies them: the delay at the start of a part, and the padding at its end. A
 //! part ends where no frame follows, or where the next frame holds the header of another part.
@@ -128,6 +129,12 @@ impl Header {
 
     pub(crate) fn channels(self) -> u16 {
         if self.bits >> 6 & 3 == 3 { 1 } else { 2 }
+    }
+
+    /// The length of a frame of this stream at the lowest bitrate, and without padding.
+    fn smallest_bytes(self) -> u64 {
+        let lowest = (self.bits & !0xF200) | 0x1000;
+        Header::read(&lowest.to_be_bytes()).map_or(0, |header| header.bytes as u64)
     }
 
     pub(crate) fn codec(self) -> AudioCodecId {
@@ -286,6 +293,12 @@ impl Container for Mpeg {
         if let Some((frames, is_exact)) = summary.and_then(|summary| summary.frames_in(bytes)) {
             let samples = frames.saturating_mul(header.samples);
             track.with_num_frames(samples.saturating_sub(cut));
+            let counted = summary.and_then(|summary| summary.frames).map(u64::from);
+            let can_fit = bytes >= Some(frames.saturating_mul(header.smallest_bytes()));
+            if is_exact || counted == Some(frames) && can_fit {
+                // This marks a length that the file states itself, even if only roughly.
+                track.with_padding(mpeg.padding as u32);
+            }
             if is_exact {
                 mpeg.counted = samples;
                 // The count is exact only if the encoder also declares its delay.

@@ -45,6 +45,8 @@ pub use survey::{Survey, album_survey};
 
 /// A source counts as broken after this many consecutive packets that cannot be decoded. Fewer are skipped.
 pub const MAX_BAD_PACKETS: u32 = 50;
+/// Bad packets may cost a source this much of its sound before it counts as damaged, in seconds.
+const MAX_LOST_SECONDS: f64 = 1.0;
 
 /// A file or a pipe, decoded as it is read.
 pub struct Source {
@@ -446,8 +448,15 @@ impl Source {
 
     /// The `Truncated` error for a source that has just ended, if it is shorter than it declared.
     fn truncation(&self) -> Option<SourceError> {
-        let accounted = self.delivered_seconds + self.skipped_seconds;
-        let is_whole = self.bad_packets == 0 && accounted > 0.0;
+        // A reader that searches for the next intact packet may pass over others, which are not counted.
+        let has_recovered = self.skipped_seconds > 0.0 && self.bad_packets == 0;
+        let excused = if has_recovered {
+            MAX_LOST_SECONDS
+        } else {
+            self.skipped_seconds.min(MAX_LOST_SECONDS)
+        };
+        let accounted = self.delivered_seconds + excused;
+        let is_whole = self.skipped_seconds == 0.0 && accounted > 0.0;
         let rate = self.playing.rate();
         let promised_seconds = self.chosen.declared_beyond(accounted, rate, is_whole)?;
         Some(SourceError::Truncated {

@@ -200,11 +200,10 @@ async fn examine(file: Arc<Spool>, name: String) -> HttpResult<(Record, Option<D
         let record = open_item(&item).and_then(|source| {
             let record = scan::record_of(&item, &library_path(&name));
             let record = record.ok_or("cannot read the file; send it again")?;
-            let duration_ms = ms_of(record.frames);
-            let damage = scan::damage_of(source, Duration::from_millis(duration_ms));
-            let damage = damage.map(|why| Damage {
+            let damage = scan::damage_of(source, Duration::from_millis(ms_of(record.frames)));
+            let damage = damage.map(|(played, why)| Damage {
                 text: format!("{name}: {why}"),
-                duration_ms: Some(duration_ms),
+                duration_ms: u64::try_from(played.as_millis()).ok(),
             });
             Ok((record, damage))
         });

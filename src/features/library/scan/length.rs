@@ -1,7 +1,7 @@
 //! The real length of an uploaded file.
 //!
 //! The header of a file whose download broke off still states the full length. Decoding the last seconds shows whether that is true, so
-//! only a damaged file has to be decoded from its start.
+//! a scan decodes only a damaged file from its start. A hole in the middle is looked for once, when the file arrives.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,6 +11,8 @@ use lanradio_media::source::{Source, SourceError};
 
 /// How much of a file's end is decoded. A stated length that is wrong by less than this is kept.
 const TAIL: Duration = Duration::from_secs(1);
+/// A longer upload is not searched for holes, because its uploader would have to wait for too long.
+const MAX_SEARCHED: Duration = Duration::from_mins(30);
 /// The rate at which sources deliver their samples.
 const SAMPLES_PER_SECOND: f64 = 48_000.0;
 
@@ -22,10 +24,11 @@ pub(super) fn of_upload(file: &Path, stated: Duration) -> Duration {
         .unwrap_or(stated)
 }
 
-/// Why a source has only this `length`, if it states more. A length that was merely estimated too high is no damage. It blocks.
-pub(crate) fn damage_of(source: Source, length: Duration) -> Option<SourceError> {
+/// If an upload that is listed with this `length` is damaged: how much of it plays, and the error with which it ends. It blocks.
+pub(crate) fn damage_of(source: Source, length: Duration) -> Option<(Duration, SourceError)> {
     let is_short = duration_of(source.known_samples()?) >= length + TAIL;
-    is_short.then(|| decode(source).1)?
+    let (played, error) = (is_short || length <= MAX_SEARCHED).then(|| decode(source))?;
+    Some((played, error?))
 }
 
 /// Where the sound ends; `None` if there is none after `start`.
