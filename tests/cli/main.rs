@@ -10,6 +10,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue panics")]
 
+mod airplay;
 mod amplifier;
 mod cancelling;
 mod clips;

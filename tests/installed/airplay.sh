@@ -166,8 +166,13 @@ start_phone
 restarts_after on_laptop stop
 stop_phone
 
-echo "it works with a passphrase, a station of its own, and an AirPlay password that only root can read"
+echo "with a passphrase and no AirPlay password it fails once, and names the remedies"
 inside lanradio key --quiet --key-file /etc/lanradio.key >"$work/key"
+! inside systemctl restart lanradio-airplay || fail "it has started"
+await "the remedies" says AIRPLAY_OPEN=yes inside journalctl -u lanradio-airplay
+[ "$(property ActiveState)" = failed ] || fail "it tries again"
+
+echo "it works with a passphrase, a station of its own, and an AirPlay password that only root can read"
 echo LANRADIO_STATION=bar >"$root/etc/default/lanradio-airplay"
 speaker=Bar
 echo "general = { name = \"$speaker\"; password = \"sesame\"; };" >"$root/etc/shairport-sync.conf"

@@ -35,8 +35,10 @@ pub(super) fn check() -> Result<(), AppError> {
 
 /// Restarts those of the system's services that are running.
 pub(super) fn restart_running() -> Result<(), AppError> {
+    Systemd::System.systemctl(&["try-restart", LISTENER, SENDERS])?;
+    // A speaker without a password refuses to start once there is a passphrase, which must not end the setup.
     Systemd::System
-        .systemctl(&["try-restart", LISTENER, SENDERS, AIRPLAY])
+        .systemctl(&["try-restart", "--no-block", AIRPLAY])
         .map(drop)
 }
 
