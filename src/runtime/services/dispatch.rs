@@ -7,6 +7,7 @@ use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::features::announce::request::ClipCall;
 use crate::features::library::request::PickCall;
+use crate::features::site::access::tag_of;
 use crate::features::site::at_station::ForwardCall;
 use crate::features::site::request::{SiteCall, SpeakerCall};
 use crate::features::station::music_source::wishes;
@@ -115,8 +116,12 @@ impl<P: Platform> Services<P> {
             _ if self.tuner.is_off() => call.refuse(RequestError::RoomIsOff),
             Role::Staff => self.participant.member.handle_request(call, now),
             Role::Guest if self.site.guests().may_upload => {
-                let stop = wishes::recorded_stop(&self.site);
-                self.participant.handle_guest_upload(call, stop, now);
+                let guest = wishes::Uploader {
+                    tag: tag_of(caller.device()),
+                    wish_limit: self.site.guests().wish_limit,
+                    stop: wishes::recorded_stop(&self.site),
+                };
+                self.participant.handle_guest_upload(call, guest, now);
             }
             Role::Guest => call.refuse(RequestError::Forbidden(
                 "guests cannot upload songs here; wish for a song from the library",

@@ -9,12 +9,14 @@ use tokio::sync::{Semaphore, oneshot};
 use super::{Flags, Id, World, flags, no_standby};
 use crate::api::access::Role;
 use crate::api::code::ErrorCode;
+use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use crate::api::role::GetRole;
 use crate::features::station::request::{AddUpload, GetQueue, MayUpload};
 use crate::sources::encoder::Encoding;
 use crate::sources::upload::spool::Spool;
-use crate::sources::upload::uploads::{Accepted, Kind, Place, Upload};
+use crate::sources::upload::uploads::{Accepted, Kind, Place, Progress, Upload};
+use lanradio_core::site::{Edit, GuestMode};
 use lanradio_core::station::queue::{self, EntryId};
 use lanradio_media::opus::EncoderConfig;
 use lanradio_wire::command::Change;
@@ -64,13 +66,66 @@ fn upload_of_a_guest_is_marked_on_every_node_and_only_that_of_staff_is_kept() {
             Vec::from_iter(marks),
             [
                 ("a", false, false),
-                ("guest", true, false),
+                ("guest", true, true),
                 ("staff", false, false)
             ]
         );
         let in_library = lanradio_catalog::SongId(kept.file.digest());
         assert_eq!(songs[2].source.unwrap().location(), in_library.location());
     }
+}
+
+#[test]
+fn upload_of_a_guest_is_a_wish_that_counts_and_can_be_withdrawn() {
+    let mut world = World::with(&["b"]);
+    world.disk.put("a", 60);
+    let room = world.listen("room", &flags());
+    let sender = world.send("kitchen", &["a", "b"], &flags());
+    world.wait_event(room, "tuned_in");
+    for edit in [
+        Edit::Guests(GuestMode::WishesAndUploads),
+        Edit::WishLimit(1),
+    ] {
+        world.edit_site(room, edit).unwrap();
+    }
+    world.run(1.0);
+    let [guest, other] = [98, 99].map(|host| SocketAddr::from(([10, 0, 0, host], 40_000)));
+    upload_to_keep(&mut world, guest, room, "guest");
+    assert_eq!(world.titles(sender), ["a*", "guest", "b"]);
+    let refusal = world.ask_from(guest, sender, MayUpload);
+    assert_eq!(refusal, Err(RequestError::TooManyWishes(1)));
+    world.ask_from(other, sender, MayUpload).unwrap();
+
+    let song = world.song(room, "guest").to_string();
+    let (_, me) = world.fetch_from(guest, sender, "/api/v1/me", None);
+    assert!(song.ends_with(me["wish_tag"].as_str().unwrap()));
+    let body = json!({ "song": song }).to_string();
+    for (from, status) in [(other, 403), (guest, 200)] {
+        let response = world.fetch_from(from, sender, "/api/v1/withdraw", Some(&body));
+        assert_eq!(response.0, status, "{response:?}");
+    }
+    assert_eq!(world.titles(sender), ["a*", "b"]);
+    world.ask_from(guest, sender, MayUpload).unwrap();
+}
+
+#[test]
+fn uploader_learns_that_the_song_was_removed_while_it_was_encoded() {
+    let mut world = World::with(&["a"]);
+    let sender = world.send("kitchen", &["a"], &flags());
+    world.wait_event(sender, "track");
+    let file = Spool::new(None, 100).unwrap();
+    world.disk.put_at(file.path(), "long", Some(1_200));
+    let permit = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+    let (upload, mut response) = Upload::new(file, ("long".into(), END), permit);
+    world.ask(sender, AddUpload(upload.into())).unwrap();
+    world.until("the first line", |_| !response.is_empty());
+    let Ok(Progress::Queued { id, .. }) = response.try_recv() else {
+        panic!("the song is not queued");
+    };
+    world.change(sender, Change::Remove(id));
+    world.until("the end of the response", |_| response.is_closed());
+    let error = "the song has been removed from the queue".into();
+    assert_eq!(response.try_recv(), Ok(Progress::Failed { error }));
 }
 
 #[test]

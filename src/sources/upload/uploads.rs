@@ -34,8 +34,8 @@ pub struct Upload {
 pub(crate) enum Kind {
     /// It is in the library for as long as the node keeps its temporary file.
     Temporary,
-    /// The same, and the queue marks it as a guest's.
-    FromGuest,
+    /// The same, and the queue has it as a wish of the guest with this tag.
+    FromGuest(u32),
     /// Once it has proved to be audio, the node hands it to this channel to be stored.
     Lasting(oneshot::Sender<Accepted>),
 }

@@ -8,7 +8,7 @@ use super::batches::{Origin, label_of};
 use super::choices::{additions, first_place, origins_of, stream_of};
 use super::opening::Opening;
 use super::pending::{Accepted, Step, Transfer};
-use super::wishes::{self, Wish, admit_guest, guest_tag, is_on_air, wish_id};
+use super::wishes::{self, Uploader, Wish, admit_guest, guest_tag, is_on_air, wish_id};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Done};
@@ -59,8 +59,8 @@ pub(super) struct Requests {
 
 enum Request {
     Pick(PickCall, Terms),
-    /// A guest's request to upload or the upload itself, and the recorded stop.
-    Upload(StationCall, Option<Stop>),
+    /// A guest's request to upload or the upload itself.
+    Upload(StationCall, Uploader),
 }
 
 impl Request {
@@ -130,11 +130,11 @@ impl MusicSource {
     pub(crate) fn handle_guest_upload(
         &mut self,
         call: StationCall,
-        stop: Option<Stop>,
+        guest: Uploader,
         member: &mut Member,
         now: Instant,
     ) {
-        self.hold(Request::Upload(call, stop), member, now);
+        self.hold(Request::Upload(call, guest), member, now);
     }
 
     /// Accepts or refuses the requests for which the node is ready.
@@ -154,7 +154,7 @@ impl MusicSource {
                     self.requests.held.push((request, since))
                 }
                 Request::Pick(call, terms) => self.accept(call, &terms, member, now),
-                Request::Upload(call, stop) => accept_upload(call, stop, member, now),
+                Request::Upload(call, guest) => accept_upload(call, guest, member, now),
             }
         }
         self.is_open |= self.is_picking();
@@ -291,7 +291,7 @@ impl MusicSource {
                     limit: terms.wish_limit,
                 };
                 if !node.plan().queue().knows(first) {
-                    admit_guest(Place::Next, terms.stop, member, now)?;
+                    admit_guest(terms.stop, member, now)?;
                 }
                 wish.check(node)?;
                 Step::CheckWish(wish)
@@ -386,9 +386,9 @@ fn shuffled(
     origins
 }
 
-/// A guest's upload goes to the end of the queue, and is marked there.
-fn accept_upload(mut call: StationCall, stop: Option<Stop>, member: &mut Member, now: Instant) {
-    if let Err(error) = admit_guest(Place::End, stop, member, now) {
+/// A guest's upload is a wish, wherever the guest has asked to put it.
+fn accept_upload(mut call: StationCall, guest: Uploader, member: &mut Member, now: Instant) {
+    if let Err(error) = guest.admit(member, now) {
         return call.refuse(error);
     }
     if let StationCall::AddUpload(Call {
@@ -396,8 +396,8 @@ fn accept_upload(mut call: StationCall, stop: Option<Stop>, member: &mut Member,
         ..
     }) = &mut call
     {
-        upload.place = uploads::Place::Queue(Place::End);
-        upload.kind = Kind::FromGuest;
+        upload.place = uploads::Place::Queue(Place::Next);
+        upload.kind = Kind::FromGuest(guest.tag);
     }
     member.handle_request(call, now);
 }

@@ -10,6 +10,7 @@ use crossbeam_channel::{Receiver, TryRecvError};
 
 use super::MusicSource;
 use super::scheduling::MINUTE;
+use super::wishes::wish_id;
 use crate::api::fields::ms_of;
 use crate::features::library::service::Input;
 use crate::features::station::member::Member;
@@ -35,6 +36,7 @@ const STANDBY_DISCOVERY: Duration = Duration::from_millis(1_500);
 
 const NO_SPACE: &str = "too many uploaded songs are waiting on this computer; remove some from the queue, or upload to another computer";
 const NOT_QUEUED: &str = "the station did not accept the song; try again";
+const REMOVED: &str = "the song has been removed from the queue";
 
 /// The uploads that this node holds.
 #[derive(Default)]
@@ -161,6 +163,9 @@ impl Uploads {
             } else {
                 // The path must be dropped with the file, because the system reuses the descriptor that it names.
                 member.files.remove(&upload.id);
+                if let Some((reply, _)) = &upload.waiting {
+                    reply.fail(REMOVED);
+                }
             }
             stays
         });
@@ -186,12 +191,15 @@ impl Uploads {
         let file = Arc::new(file);
         let random = u128::from_be_bytes(song.id.0) as u64;
         let early = place_in_interlude(member.engine.node()).filter(|_| place == Place::End);
-        let id = song.id;
-        let is_guest_upload = matches!(kind, Kind::FromGuest);
+        let guest = match kind {
+            Kind::FromGuest(tag) => Some(tag),
+            Kind::Temporary | Kind::Lasting(_) => None,
+        };
+        let id = guest.map_or(song.id, |tag| wish_id(song.id, tag));
         let intent = Intent {
             // As a wish of the staff, it stays in the queue when they go back to the usual music.
-            wisher: (early.is_some() && !is_guest_upload).then_some(0),
-            is_guest_upload,
+            wisher: guest.or(early.and(Some(0))),
+            is_guest_upload: guest.is_some(),
             ..Intent::default()
         };
         let source = match kind {
@@ -206,7 +214,7 @@ impl Uploads {
                 SourceId::new(file.digest(), random)
             }
             // A temporary file has no stable path, so its source id is random.
-            Kind::Temporary | Kind::FromGuest => {
+            Kind::Temporary | Kind::FromGuest(_) => {
                 let offer = Input::Upload(SongId(random), name.clone(), Arc::clone(&file));
                 member.site_library.send(offer);
                 SourceId(random)

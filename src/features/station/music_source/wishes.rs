@@ -10,7 +10,7 @@ use crate::features::station::member::{Member, library_song};
 use lanradio_core::resume::Stop;
 use lanradio_core::site::Site;
 use lanradio_core::station::Node;
-use lanradio_core::station::queue::{Cause, Entry, EntryId, Place, SharedEntry, SourceId, Turn};
+use lanradio_core::station::queue::{Cause, Entry, EntryId, SharedEntry, SourceId, Turn};
 use lanradio_wire::command::Repeat;
 use lanradio_wire::control::State;
 use lanradio_wire::site::Key;
@@ -19,13 +19,12 @@ use lanradio_wire::time::Instant;
 /// The site's document shows a stop within this time, even if a follower has to record it.
 const RECORDED_WITHIN: Duration = Duration::from_secs(2);
 
-/// Checks that a guest may add a song at this place: it must neither start music that staff have stopped, nor wait for ever. `stop` is the
+/// Checks that a guest may add a wish: it must neither start music that staff have stopped, nor wait for ever. `stop` is the
 /// [`recorded_stop`].
 ///
 /// # Errors
 /// If the music is stopped, or live sound, a radio or a song on repeat would play first.
-pub(crate) fn admit_guest(
-    place: Place,
+pub(super) fn admit_guest(
     stop: Option<Stop>,
     member: &Member,
     now: Instant,
@@ -41,11 +40,9 @@ pub(crate) fn admit_guest(
         Err(RequestError::BehindLive)
     } else if is_stopped(stop, node, now) {
         Err(RequestError::MusicStopped)
-    } else if played_before(place, node).any(|entry| is_endless(entry)) {
+    } else if played_before(node).any(|entry| is_endless(entry)) {
         Err(RequestError::BehindRadio)
-    } else if node.plan().queue().repeat() == Repeat::One
-        && played_before(place, node).next().is_some()
-    {
+    } else if node.plan().queue().repeat() == Repeat::One && played_before(node).next().is_some() {
         Err(RequestError::BehindRepeat)
     } else {
         Ok(())
@@ -56,6 +53,25 @@ pub(crate) fn admit_guest(
 pub(crate) fn recorded_stop(site: &Site) -> Option<Stop> {
     let get = |key: &Key| site.document().field(key)?.value.as_ref();
     Stop::read(site.presence().station.as_deref().unwrap_or_default(), get)
+}
+
+/// A guest who uploads a song, and the site's terms for that.
+#[derive(Clone, Copy)]
+pub(crate) struct Uploader {
+    /// The tag that the guest's wishes carry.
+    pub(crate) tag: u32,
+    pub(crate) wish_limit: u16,
+    /// The [`recorded_stop`].
+    pub(crate) stop: Option<Stop>,
+}
+
+impl Uploader {
+    /// Checks that the guest may add another wish.
+    pub(super) fn admit(self, member: &Member, now: Instant) -> Result<(), RequestError> {
+        admit_guest(self.stop, member, now)?;
+        let node = member.engine.node();
+        check_limit(open_wishes(node), Some(self.tag), self.wish_limit, node)
+    }
 }
 
 /// A guest's wish on its way into the queue.
@@ -79,17 +95,26 @@ impl Wish {
             return Ok(());
         }
         let earlier = || open_wishes(node).take_while(|other| other.id != self.id);
-        let current = current_song(node);
-        let is_counted =
-            |other: &&SharedEntry| other.intent.wisher == self.wisher && Some(other.id) != current;
         if earlier().any(|other| is_same_song(other.source, self.source)) {
-            Err(RequestError::AlreadyWished)
-        } else if earlier().filter(is_counted).count() >= usize::from(self.limit) {
-            Err(RequestError::TooManyWishes(self.limit))
-        } else {
-            Ok(())
+            return Err(RequestError::AlreadyWished);
         }
+        check_limit(earlier(), self.wisher, self.limit, node)
     }
+}
+
+/// Checks that fewer than `limit` of these `wishes` are the wisher's and have yet to begin.
+fn check_limit<'a>(
+    wishes: impl Iterator<Item = &'a SharedEntry>,
+    wisher: Option<u32>,
+    limit: u16,
+    node: &Node,
+) -> Result<(), RequestError> {
+    let current = current_song(node);
+    let counted = wishes.filter(|wish| wish.intent.wisher == wisher && Some(wish.id) != current);
+    if counted.count() >= usize::from(limit) {
+        return Err(RequestError::TooManyWishes(limit));
+    }
+    Ok(())
 }
 
 /// The present id of the wish that a request withdraws. It may have been removed already, because requests are repeated.
@@ -167,15 +192,12 @@ fn is_stopped(recorded: Option<Stop>, node: &Node, now: Instant) -> bool {
     plan.is_cleared() || was_stopped && !(is_on_air(node) && has_songs)
 }
 
-/// The songs that would play before one that is added at `place`. The fallback is not among them, because it gives way.
-fn played_before(place: Place, node: &Node) -> impl Iterator<Item = &SharedEntry> {
+/// The songs that would play before a new wish. The fallback is not among them, because it gives way.
+fn played_before(node: &Node) -> impl Iterator<Item = &SharedEntry> {
     let queue = node.plan().queue();
     let current = current_song(node);
-    // A loop has no end, so there a song is added near the current one.
-    let is_last = place == Place::End && !queue.is_looped();
     let last_wish = waiting_wishes(node).last();
-    let is_earlier =
-        move |entry: &&SharedEntry| is_last || last_wish.is_some_and(|last| last != entry.id);
+    let is_earlier = move |entry: &&SharedEntry| last_wish.is_some_and(|last| last != entry.id);
     let coming = scheduled(node)
         .chain(queue.upcoming())
         .take_while(is_earlier);

@@ -5,9 +5,9 @@ use crate::api::error::RequestError;
 use crate::features::library::request::PickCall;
 use crate::features::station::member::library_song;
 use crate::features::station::music_source::Terms;
+use crate::features::station::music_source::wishes::Uploader;
 use crate::features::station::request::StationCall;
 use crate::sources::radio::Reach;
-use lanradio_core::resume::Stop;
 use lanradio_core::site::Saved;
 use lanradio_wire::time::Instant;
 
@@ -24,16 +24,11 @@ impl Participant {
             .handle_request(call, terms, &mut self.member, now);
     }
 
-    /// Takes a guest's request to upload, or the upload itself. `stop` is the site's record of how the music was stopped.
-    pub(crate) fn handle_guest_upload(
-        &mut self,
-        call: StationCall,
-        stop: Option<Stop>,
-        now: Instant,
-    ) {
+    /// Takes a guest's request to upload, or the upload itself.
+    pub(crate) fn handle_guest_upload(&mut self, call: StationCall, guest: Uploader, now: Instant) {
         self.sources
             .music
-            .handle_guest_upload(call, stop, &mut self.member, now);
+            .handle_guest_upload(call, guest, &mut self.member, now);
     }
 
     /// Whether some picks have lost their owner. The node then needs [`Participant::set_radios`].
