@@ -12,7 +12,8 @@ import { recall, recallJson, remember } from './browser.js';
  *   isSent: boolean, answeredAt: number | null }} Change A command whose effect the node has not reported yet.
  * @typedef {{ id: string, file: File, title: string, isQueued: boolean,
  *   stage: 'waiting' | 'sending' | 'added' | 'done' | 'damaged' | 'failed',
- *   note: string, share: number | null, request?: XMLHttpRequest }} Upload Unless `isQueued`, it only joins the library.
+ *   note: string, share: number | null, request?: XMLHttpRequest, song?: string }} Upload Unless `isQueued`, it only joins the library.
+ *   `song` is its id in the queue, or else in the library.
  * @typedef {{ station: string, room: string }} Chosen The page shows the station of the room with this id. `station` counts while
  *   there is no such room, and is empty for the unnamed one.
  * @typedef {{ label: string, run: () => unknown }} Action

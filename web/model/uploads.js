@@ -7,6 +7,7 @@
 import { randomId } from './browser.js';
 import { refusalText, t } from './language.js';
 import { findNode, isVisiting, urlOf } from './node.js';
+import { whenNextPlays } from './queue.js';
 import { postFile } from './requests.js';
 import { isGuest, state, update } from './store.js';
 import { duration } from './text.js';
@@ -46,6 +47,26 @@ export function dismiss(upload) {
   upload.request?.abort();
   update({ uploads: state.uploads.filter(other => other !== upload) });
   sendNext();
+}
+
+/** @param {string} song The id of a song that has been deleted from the library. */
+export const forgetUploads = song => update({ uploads: state.uploads.filter(upload => upload.song !== song) });
+
+/**
+ * The uploads to list, with notes that are true now: a song that has left the queue is left out, and one that cannot play yet says why.
+ * @param {boolean} isQueued
+ */
+export function listedUploads(isQueued) {
+  const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
+  if (!isQueued) return uploads;
+  const { songs, extent, held_by } = state.queue;
+  const isWhole = songs.length >= (extent?.total ?? 0);
+  return uploads.flatMap(upload => {
+    if (upload.stage !== 'added' && upload.stage !== 'done') return upload;
+    const place = songs.find(song => song.id === upload.song)?.state ?? (isWhole ? 'gone' : 'waiting');
+    if (upload.stage === 'done' && (place === 'gone' || place === 'played')) return [];
+    return held_by && place === 'waiting' && !isGuest() ? { ...upload, note: `${upload.note}. It ${whenNextPlays()}.` } : upload;
+  });
 }
 
 /**
@@ -97,8 +118,11 @@ async function sendNext() {
 function readResponse(upload, text, status) {
   const { id, title, duration_ms, safe_on: others, warning, damage, error, plain, code } = merged(text);
   const isStored = !upload.isQueued && status === 200;
+  upload.song = id;
+  // An error that follows the song's id means that the song has left the queue.
+  const kind = code ?? (id && 'song_not_queued');
   if (error || (status && !id))
-    return change(upload, { stage: 'failed', note: refusalText(code, plain ?? error ?? `The upload was rejected (HTTP ${status}).`) });
+    return change(upload, { stage: 'failed', note: refusalText(kind, plain ?? error ?? `The upload was rejected (HTTP ${status}).`) });
   if (damage && status) {
     const note = t('This file is damaged. Only {length} of it can be played.', { length: duration(damage.duration_ms ?? 0) });
     return change(upload, { stage: 'damaged', title, note: damage.duration_ms ? note : refusalText('upload_refused', damage.text) });

@@ -3,8 +3,7 @@
 /** @import { Upload } from '../model/store.js' */
 
 import { t } from '../model/language.js';
-import { state } from '../model/store.js';
-import { addFiles, dismiss, retry } from '../model/uploads.js';
+import { addFiles, dismiss, listedUploads, retry } from '../model/uploads.js';
 import { html } from '../vendor.js';
 import { icon } from './icons.js';
 import { fileButton, iconButton } from './parts.js';
@@ -18,7 +17,7 @@ export const uploadButton = isQueued =>
 
 /** @param {boolean} isQueued */
 export function uploadList(isQueued) {
-  const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
+  const uploads = listedUploads(isQueued);
   return uploads.length > 0 && html`<ul id="uploads" class="card" aria-label=${t('Uploads')}>${uploads.map(uploadRow)}</ul>`;
 }
 

@@ -112,6 +112,6 @@ fn music_is_added_without_playing_and_deleted() {
 
     phone.tap("Delete holiday");
     phone.tap("Delete the song");
-    phone.wait("$('#space') && !$('#uploaded')");
+    phone.wait("$('#space') && !$('#uploaded') && !$('#uploads')");
     assert_eq!(site(&studio)["library"]["songs"], 0);
 }

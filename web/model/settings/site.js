@@ -13,6 +13,7 @@ import { get, post, postFile } from '../requests.js';
 import { offlineSpeakers } from '../rooms.js';
 import { notify, state } from '../store.js';
 import { titleOf } from '../text.js';
+import { forgetUploads } from '../uploads.js';
 
 /** @type {(name: string, revision: number) => Promise<boolean>} An empty name is none. */
 export const setName = (name, revision) =>
@@ -152,7 +153,9 @@ export async function testSound({ id }) {
 
 /** @param {Song} song */
 export async function deleteUpload(song) {
-  if (await command(post('library/uploads/remove', { song: song.id }))) notify(`Deleted “${titleOf(song)}”`);
+  if (!(await command(post('library/uploads/remove', { song: song.id })))) return;
+  forgetUploads(song.id);
+  notify(`Deleted “${titleOf(song)}”`);
 }
 
 /** Downloads a backup. Resolves to its notes on what it leaves out. */
