@@ -85,15 +85,17 @@ pub(super) fn after_adding(view: &View, modes: Modes) -> Vec<Action> {
     let queue = view.queue();
     let repeat = modes.repeat.then(|| modes.of_station());
     let repeat = repeat.filter(|repeat| *repeat != queue.repeat);
-    // A shuffle would cost wishes their turn, and bring back the hidden songs of a loop.
-    let mut waiting = queue
-        .songs
-        .iter()
-        .filter(|song| song.state == SongState::Waiting);
-    let is_fixed = waiting.any(|song| song.wish) || modes.repeat && view.hidden().len() > 0;
+    // A shuffle would bring back the hidden songs of a loop.
+    let is_fixed = has_waiting_wish(view) || modes.repeat && view.hidden().len() > 0;
     let shuffle = (modes.random && !is_fixed).then_some(Change::Shuffle);
     let changes = repeat.map(Change::Repeat).into_iter().chain(shuffle);
     changes.map(Action::Queue).collect()
+}
+
+/// Whether a wish is waiting, which would lose its turn in a shuffle.
+fn has_waiting_wish(view: &View) -> bool {
+    let mut songs = view.queue().songs.iter();
+    songs.any(|song| song.wish && song.state == SongState::Waiting)
 }
 
 /// The queue changes that carry out an order.
@@ -150,7 +152,10 @@ fn changes(view: &View, order: &Order, now: Instant) -> Result<Vec<Change>, Ack>
             let wanted = view.modes().after(order).of_station();
             Vec::from_iter((wanted != repeat).then_some(Change::Repeat(wanted)))
         }
-        Order::Random(is_on) => Vec::from_iter((*is_on && !is_cleared).then_some(Change::Shuffle)),
+        Order::Random(true) if !view.modes().random && !is_cleared && !has_waiting_wish(view) => {
+            vec![Change::Shuffle]
+        }
+        Order::Random(_) => Vec::new(),
     })
 }
 

@@ -166,7 +166,6 @@ fn repeat_and_single_map_to_three_repeat_modes() {
     let mut view = view("abCde");
     for (repeat, line, expected) in [
         (Repeat::All, "single 1", Some(Repeat::One)),
-        (Repeat::All, "single oneshot", Some(Repeat::One)),
         (Repeat::All, "repeat 1", None),
         (Repeat::All, "repeat 0", Some(Repeat::Off)),
         (Repeat::One, "single 0", Some(Repeat::All)),
@@ -181,6 +180,41 @@ fn repeat_and_single_map_to_three_repeat_modes() {
         let expected = expected.map(Change::Repeat).into_iter().collect();
         assert_eq!(read(&view, line), Ok(expected), "{repeat:?} {line}");
     }
+}
+
+#[test]
+fn single_oneshot_is_refused_instead_of_repeating_a_song_for_ever() {
+    let mut view = empty();
+    let looped = Queue {
+        repeat: Repeat::All,
+        ..queue("Ab")
+    };
+    view.show(news(looped, vec![]));
+    let refusal = read(&view, "single oneshot").unwrap_err();
+    assert_eq!(refusal.code, AckCode::Argument);
+}
+
+#[test]
+fn random_shuffles_only_when_it_is_turned_on() {
+    let mut view = view("Abc");
+    assert_eq!(read(&view, "random 1"), Ok(vec![Change::Shuffle]));
+    view.keep_mode(&Order::Random(true));
+    for line in ["random 1", "random 0"] {
+        assert_eq!(read(&view, line), Ok(vec![]), "{line}");
+    }
+}
+
+#[test]
+fn random_leaves_a_waiting_wish_its_turn() {
+    let mut songs = Vec::from_iter(queue("Abc").songs.iter().cloned());
+    songs[1].wish = true;
+    let wished = Queue {
+        songs: songs.into(),
+        ..queue("Abc")
+    };
+    let mut view = empty();
+    view.show(news(wished, vec![]));
+    assert_eq!(read(&view, "random 1"), Ok(vec![]));
 }
 
 #[test]

@@ -75,12 +75,14 @@ impl<'a> Arguments<'a> {
         }
     }
 
-    /// The argument of `single`. A station has no mode that ends by itself, so `oneshot` counts as on.
+    /// The argument of `single`. A station has no mode that ends by itself, and as `1`, `oneshot` would repeat a song for ever.
     pub(super) fn single_mode(&mut self) -> Result<bool, Ack> {
         match self.word()? {
             "0" => Ok(false),
-            "1" | "oneshot" => Ok(true),
-            other => Err(Ack::argument(format!("{other} is not 0, 1 or oneshot"))),
+            "1" => Ok(true),
+            other => Err(Ack::argument(format!(
+                "single {other} is not supported; use single 0 or single 1"
+            ))),
         }
     }
 
