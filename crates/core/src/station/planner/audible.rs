@@ -5,6 +5,7 @@
 use std::ops::Range;
 
 use lanradio_wire::TrackId;
+use lanradio_wire::apart::BEGINNING_FRAMES;
 use lanradio_wire::frames::Frames;
 
 /// The frames that are decoded in one step.
@@ -43,9 +44,10 @@ impl Edges {
         search.is_found.then_some(search.edge)
     }
 
-    /// Takes a step, and returns the first audible frame once that is known.
+    /// Takes a step, and returns the first audible frame once that is known. The frames that a joint replaces are left out, because they
+    /// may hold the end of the song that was encoded before.
     pub(super) fn poll_start(&mut self, encoding: TrackId, frames: &dyn Frames) -> Option<u64> {
-        let search = Search::continued(&mut self.start, encoding, 0);
+        let search = Search::continued(&mut self.start, encoding, BEGINNING_FRAMES);
         let step = search.edge..search.edge + STEP_FRAMES;
         if search.can_take(&step, frames) {
             let audible = frames.audible(encoding, step.clone());
@@ -71,5 +73,39 @@ impl Search {
         !self.is_found
             && !step.is_empty()
             && step.start + frames.held_from(self.encoding, step.start) >= step.end
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A song that is silent until frame 300, except that its first frame has the end of its neighbour.
+    struct AfterAbruptEnd;
+
+    impl Frames for AfterAbruptEnd {
+        fn packet(&self, _: TrackId, _: u64) -> Option<&[u8]> {
+            None
+        }
+
+        fn held_from(&self, track: TrackId, k: u64) -> u64 {
+            self.end(track) - k
+        }
+
+        fn end(&self, _: TrackId) -> u64 {
+            500
+        }
+
+        fn audible(&self, _: TrackId, mut frames: Range<u64>) -> Option<Range<u64>> {
+            let first = frames.find(|k| !(1..300).contains(k))?;
+            Some(first..frames.end)
+        }
+    }
+
+    #[test]
+    fn sound_of_the_song_before_does_not_hide_a_silent_beginning() {
+        let mut edges = Edges::default();
+        let start = (0..20).find_map(|_| edges.poll_start(TrackId([1; 16]), &AfterAbruptEnd));
+        assert_eq!(start, Some(300));
     }
 }
