@@ -9,7 +9,7 @@ use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
 use image::imageops::{FilterType, resize};
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageDecoder, ImageReader, Limits, RgbaImage};
+use image::{DynamicImage, ImageDecoder, ImageReader, Limits, RgbImage, RgbaImage};
 use zune_jpeg::zune_core::bytestream::ZCursor;
 use zune_jpeg::zune_core::colorspace::ColorSpace;
 use zune_jpeg::zune_core::options::DecoderOptions;
@@ -80,8 +80,9 @@ fn decode_jpeg(bytes: &[u8], excess: u32) -> Option<RgbaImage> {
         4..8 => Some(JpegScale::Quarter),
         8.. => Some(JpegScale::Eighth),
     };
+    // zune-jpeg cannot make RGBA from a file that is stored as RGB.
     let options = DecoderOptions::default()
-        .jpeg_set_out_colorspace(ColorSpace::RGBA)
+        .jpeg_set_out_colorspace(ColorSpace::RGB)
         .jpeg_set_scale(scale);
     // Stray bytes between the headers are common and harmless, whereas damaged pixels would show.
     let mut decoder =
@@ -90,7 +91,8 @@ fn decode_jpeg(bytes: &[u8], excess: u32) -> Option<RgbaImage> {
     decoder.set_options(options.set_strict_mode(true));
     let pixels = decoder.decode().ok()?;
     let (width, height) = decoder.output_dimensions()?;
-    RgbaImage::from_raw(width as u32, height as u32, pixels)
+    let pixels = RgbImage::from_raw(width as u32, height as u32, pixels)?;
+    Some(DynamicImage::from(pixels).into_rgba8())
 }
 
 /// Colours are weighted by their opacity meanwhile. Otherwise those of invisible pixels would bleed into the edges.
@@ -120,7 +122,7 @@ fn map_translucent(pixels: &mut RgbaImage, map: impl Fn(u32, u32) -> u32) {
 
 #[cfg(test)]
 mod tests {
-    use image::{GenericImageView, GrayImage, ImageEncoder, ImageFormat, Rgb, RgbImage, Rgba};
+    use image::{GenericImageView, GrayImage, ImageEncoder, ImageFormat, Rgb, Rgba};
 
     use super::*;
 
@@ -184,13 +186,30 @@ mod tests {
     }
 
     #[test]
-    fn photo_is_turned_as_its_exif_says() {
+    fn jpeg_that_is_stored_as_rgb_is_scaled() {
+        let mut bytes = encode(flag(64, 64), ImageFormat::Jpeg);
+        // Adobe's header with the transform 0 replaces that of JFIF, so the Y, Cb and Cr of red now stand for R, G and B.
+        bytes.splice(2..20, *b"\xFF\xEE\0\x0EAdobe\0\x64\0\0\0\0\0");
+        for side in [16, 64] {
+            assert_colour(&scaled(&bytes, side).unwrap().1, (1, 1), [76, 85, 255]);
+        }
+    }
+
+    #[test]
+    fn photo_is_turned_as_its_first_exif_says() {
         // One entry: the orientation 6, which is a quarter turn clockwise.
         let exif = b"MM\0\x2A\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0";
         let mut bytes = Vec::new();
         let mut encoder = JpegEncoder::new(&mut bytes);
         encoder.set_exif_metadata(exif.to_vec()).unwrap();
         flag(128, 64).write_with_encoder(encoder).unwrap();
+        // A second segment, which has no entries.
+        let tables = bytes.windows(2).position(|marker| marker == [0xFF, 0xDB]);
+        let at = tables.unwrap();
+        bytes.splice(
+            at..at,
+            *b"\xFF\xE1\0\x16Exif\0\0MM\0\x2A\0\0\0\x08\0\0\0\0\0\0",
+        );
         let (_, small) = scaled(&bytes, 64).unwrap();
         assert_eq!(small.dimensions(), (32, 64));
         assert_colour(&small, (16, 4), RED);
