@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use pulseaudio::protocol::{Prop, Props};
 
 use crate::host;
+use crate::system::files::settings_folders;
 
 /// The socket of a server that runs for all users.
 const SYSTEM_SOCKET: &str = "/var/run/pulse/native";
@@ -56,10 +57,20 @@ fn variable(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-/// The user's cookie. Without one it is all zeros, because the server insists on the length even if it needs no cookie.
+/// The user's cookie. `pulseaudio::cookie_path_from_env` alone would ignore `XDG_CONFIG_HOME`, and find nothing without a home folder.
 pub(super) fn cookie() -> Vec<u8> {
+    let [_, settings] = settings_folders();
+    first_cookie([
+        variable("PULSE_COOKIE").map(PathBuf::from),
+        settings.map(|folder| folder.join("pulse/cookie")),
+        pulseaudio::cookie_path_from_env(),
+    ])
+}
+
+/// The cookie in the first file that exists. Without one it is all zeros, because the server insists on the length even if it needs none.
+fn first_cookie(paths: [Option<PathBuf>; 3]) -> Vec<u8> {
     let mut cookie = vec![0; COOKIE_BYTES];
-    if let Some(path) = pulseaudio::cookie_path_from_env() {
+    if let Some(path) = paths.into_iter().flatten().find(|path| path.exists()) {
         // If the server needs the cookie, it refuses the connection.
         let _ = File::open(path).and_then(|mut file| file.read_exact(&mut cookie));
     }
@@ -112,6 +123,16 @@ mod tests {
         ] {
             assert!(socket_path(Some(server)).is_err(), "{server:?}");
         }
+    }
+
+    #[test]
+    fn cookie_comes_from_the_first_file_that_exists() {
+        let path = env::temp_dir().join(format!("lanradio-{}.cookie", std::process::id()));
+        let paths = [Some(path.with_extension("gone")), Some(path.clone()), None];
+        assert_eq!(first_cookie(paths.clone()), [0; COOKIE_BYTES]);
+        fs::write(&path, [7; COOKIE_BYTES]).unwrap();
+        assert_eq!(first_cookie(paths), [7; COOKIE_BYTES]);
+        fs::remove_file(path).unwrap();
     }
 
     #[test]
