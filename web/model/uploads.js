@@ -59,8 +59,8 @@ export const forgetUploads = song => update({ uploads: state.uploads.filter(uplo
 export function listedUploads(isQueued) {
   const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
   if (!isQueued) return uploads;
-  const { songs, extent, held_by } = state.queue;
-  const isWhole = songs.length >= (extent?.total ?? 0);
+  const { songs, total, held_by } = state.queue;
+  const isWhole = songs.length >= total;
   return uploads.flatMap(upload => {
     if (upload.stage !== 'added' && upload.stage !== 'done') return upload;
     const place = songs.find(song => song.id === upload.song)?.state ?? (isWhole ? 'gone' : 'waiting');

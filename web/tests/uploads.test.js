@@ -23,7 +23,7 @@ test('the line of a song that has left the queue goes, unless it reports a probl
 
 test('a song beyond the listed part of the queue keeps its line', () => {
   show({}, [song('now', 'playing')]);
-  update({ queue: { ...state.queue, extent: { offset: 0, total: 40, waiting: 39 } }, uploads: [upload('last')] });
+  update({ queue: { ...state.queue, total: 40 }, uploads: [upload('last')] });
   assert.deepEqual(notes(), ['last']);
 });
 
