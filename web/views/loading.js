@@ -7,6 +7,7 @@ import { sleep } from '../model/browser.js';
 import { t } from '../model/language.js';
 import { call } from '../model/node.js';
 import { withRange } from '../model/requests.js';
+import { state, update } from '../model/store.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
 import { button, More } from './parts.js';
 
@@ -46,7 +47,26 @@ export function useLoad(key, versions, load) {
       isWanted = false;
     };
   }, [key, attempt, ...versions]);
-  return { ...result, reload: () => setAttempt(attempt => attempt + 1) };
+  const reload = () => setAttempt(attempt => attempt + 1);
+  useLayoutEffect(() => {
+    if (result.error && !state.outage) reload();
+  }, [state.outage]);
+  return { ...result, reload };
+}
+
+/**
+ * Lets a sheet look up what a view has loaded. `current` is the latest `value`, and the sheet is drawn again when one of `versions` changes.
+ * @template T
+ * @param {T} value
+ * @param {unknown[]} versions
+ */
+export function useLatest(value, versions = [value]) {
+  const latest = useRef(value);
+  latest.current = value;
+  useLayoutEffect(() => {
+    if (state.sheet) update();
+  }, versions);
+  return latest;
 }
 
 /**

@@ -10,7 +10,7 @@ import { html, useEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
 
 /** The second tap of a double tap comes within this time, even if the command has been answered by then. */
-const DOUBLE_TAP_MS = 400;
+export const DOUBLE_TAP_MS = 400;
 
 /** The label that each button had when it sent a command that is still pending. @type {WeakMap<EventTarget, string>} */
 const busy = new WeakMap();

@@ -11,29 +11,77 @@ import { guardSheet } from '../model/route.js';
 import { notify, state, update } from '../model/store.js';
 import { html, useLayoutEffect, useRef, useState } from '../vendor.js';
 import { icon } from './icons.js';
-import { button, iconButton } from './parts.js';
+import { button, DOUBLE_TAP_MS, iconButton } from './parts.js';
+
+/** @typedef {{ title: string, details?: string, leading?: View, content: View }} Contents */
+
+/** The second tap of a double tap lands within this many pixels of the first. */
+const DOUBLE_TAP_PIXELS = 48;
+
+/** The latest tap, and the sheet or question that was on top then. */
+let lastTap = { timeStamp: -Infinity, clientX: 0, clientY: 0, top: /** @type {unknown} */ (null) };
 
 export const closeSheet = () => update({ sheet: null });
 
 /**
- * @param {string} title
- * @param {string} details
- * @param {() => View} content Called at every change of the state.
- * @param {View} [leading]
+ * Opens a sheet about one item, which others may change meanwhile. The sheet keeps no copy of the item, so it shows and acts on the
+ * present one, or says that it is gone.
+ * @template T
+ * @param {() => T | null | undefined} find Looks the item up by its id. Like `draw`, it is called at every change of the state.
+ * @param {(item: T) => Contents} draw
  */
-export function openSheet(title, details, content, leading) {
-  guardSheet();
-  update({
-    toast: null,
-    sheet: () => html`<div key=${title + details} class="sheet" hidden=${Boolean(state.question)}>
+export function openSheetOf(find, draw) {
+  const key = Symbol();
+  let lastTitle = '';
+  const sheet = () => {
+    const found = find();
+    /** @type {Contents} */
+    const { title, details, leading, content } = found
+      ? draw(found)
+      : { title: lastTitle, content: html`<p class="note" role="alert">${t('This is not there any more.')}</p>` };
+    lastTitle = title;
+    return html`<div key=${key} class="sheet" hidden=${Boolean(state.question)}>
       <header>
         ${leading}
         <div class="words"><h2 id="sheet-title">${title}</h2><small>${details}</small></div>
         ${iconButton('close', t('Close'), closeSheet)}
       </header>
-      ${content()}
-    </div>`,
-  });
+      ${content}
+    </div>`;
+  };
+  guardSheet();
+  update({ toast: null, sheet });
+}
+
+/**
+ * Opens a sheet with a fixed title.
+ * @param {string} title
+ * @param {string} details
+ * @param {() => View} content Called at every change of the state.
+ * @param {View} [leading]
+ */
+export const openSheet = (title, details, content, leading) =>
+  openSheetOf(
+    () => true,
+    () => ({ title, details, leading, content: content() }),
+  );
+
+/**
+ * Drops the second tap of a double tap if a sheet has opened or closed since the first. It would hit something that the user has not seen.
+ * @param {MouseEvent} event
+ */
+export function dropStrayTap(event) {
+  const { timeStamp, clientX, clientY, detail: clicks } = event;
+  // A key has caused this click.
+  if (!clicks) return;
+  const top = state.question ?? state.sheet;
+  const isNear = Math.hypot(clientX - lastTap.clientX, clientY - lastTap.clientY) < DOUBLE_TAP_PIXELS;
+  if (top !== lastTap.top && isNear && timeStamp - lastTap.timeStamp < DOUBLE_TAP_MS) {
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  } else if (event.type === 'click') {
+    lastTap = { timeStamp, clientX, clientY, top };
+  }
 }
 
 /**
@@ -54,7 +102,7 @@ export function item(name, label, run) {
  * A form in a sheet, which closes once `submit` resolves to true. If `submit` throws, the form stays and shows the error.
  *
  * A form that edits an item has the `revision` at which the item was read. If somebody else has changed the item since, `reload` reads
- * it again for the fields that were not touched, and describes it. The user can then save over it. If the item is gone,
+ * it again for the fields that were not touched, and describes it. The user can then save the touched fields over it. If the item is gone,
  * `reload` resolves to null, and the form adds it anew.
  * @param {{ verb: string, submit: (revision: number) => unknown, revision?: number, reload?: (site: Site) => Promise<string | null> | string,
  *   class?: string, children: View }} props
@@ -73,7 +121,8 @@ export function Form({ verb, submit, revision, reload, class: more, children }) 
     const present = await reload?.(site);
     if (isStale || present === null) seen.current = site.revision;
     if (present === null) return 'Somebody else has just renamed or removed this. Save again to add it anew.';
-    return isStale && present ? `Somebody else has just changed this to:\n${present}\nSave again to replace that.` : error.message;
+    if (!isStale || !present) return error.message;
+    return `Somebody else has just changed this to:\n${present}\nSave again to apply your changes to that.`;
   };
   const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
@@ -129,6 +178,11 @@ export function toast(isInSheet = false) {
 /** @param {{ children: View }} props `children` are shown above every sheet, because a modal dialog covers the page. */
 export function Sheet({ children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  // Sliders and lists of options act on `mousedown`, which a tap causes too.
+  useLayoutEffect(() => {
+    addEventListener('mousedown', dropStrayTap, true);
+    addEventListener('click', dropStrayTap, true);
+  }, []);
   useLayoutEffect(() => {
     if (state.question && state.question.sheet !== state.sheet) state.question.answer(false);
     if (!state.sheet) dialog.current?.close();
