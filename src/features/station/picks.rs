@@ -29,11 +29,8 @@ impl Picks {
         }
     }
 
-    /// Keeps the participant's radios up to date while it may have to adopt one.
+    /// Keeps the participant's radios up to date.
     pub(crate) fn update_radios(&mut self, participant: &mut Participant, site: &Site) {
-        if !participant.has_orphans() {
-            return;
-        }
         let node = participant.member.engine.node().config().node;
         let saved = site.saved();
         let is_known = self

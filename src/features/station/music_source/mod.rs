@@ -151,6 +151,10 @@ impl MusicSource {
         radio::Outage::follow_wait(&mut self.radio_outage, member, now);
         self.proven_radios
             .extend(self.review.adopted_radios.drain(..));
+        for radio in self.review.corrected_radios.drain(..) {
+            // An encoder that has had no sound yet would go on trying the old address.
+            self.encoders.retain(|active| active.next != Some(radio));
+        }
         self.follow_awaited(member, now);
         if self.is_idle(member) {
             return Ok(());
@@ -205,7 +209,7 @@ impl MusicSource {
         }
     }
 
-    /// Sets the saved radios, so that this node can adopt them.
+    /// Sets the saved radios, so that this node can adopt them and follow their addresses.
     pub(crate) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
         self.review.set_radios(saved, reach);
     }

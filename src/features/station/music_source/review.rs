@@ -1,7 +1,7 @@
 //! Review of the queue against the library. It adopts the picks of owners that are gone, and keeps this node's songs as the library has
-//! them: missing or available, changed, or deleted.
+//! them: missing or available, changed, or deleted. Its radios follow the saved addresses.
 //!
-//! A review runs only after an owner has gone or the library has changed, and checks a part of the queue in each turn.
+//! A review runs only after an owner has gone or the library or a radio has changed, and checks a part of the queue in each turn.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::batches::{deviation, label_of};
 use super::streams::Stream;
+use crate::base::address::address_of;
 use crate::features::station::member::{Member, is_available, library_song};
 use crate::sources::encoder::Encoding;
 use crate::sources::item::Item;
@@ -18,6 +19,7 @@ use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
+use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, Term};
 
@@ -37,9 +39,11 @@ pub(super) struct Review {
     /// The state that triggered the latest review.
     cause: Cause,
     /// The saved radios that this node may connect to.
-    radios: BTreeMap<SourceId, Item>,
+    radios: BTreeMap<SourceId, Stream>,
     /// The radios that this node has just offered to adopt.
     pub(super) adopted_radios: Vec<EntryId>,
+    /// The radios of this node that have just got another address.
+    pub(super) corrected_radios: Vec<EntryId>,
     /// This node has marked a song as missing because the library could not supply it.
     has_marked: bool,
     /// The catalog with which the latest complete review began. It tells a deleted file from one whose folder has left the library.
@@ -76,6 +80,7 @@ impl Default for Review {
             cause: Cause::default(),
             radios: BTreeMap::new(),
             adopted_radios: Vec::new(),
+            corrected_radios: Vec::new(),
             has_marked: false,
             reviewed: Arc::default(),
             outdated: BTreeSet::new(),
@@ -93,7 +98,7 @@ impl Review {
             .radios
             .iter()
             .filter_map(|radio| Stream::new(&radio.address, Some(&radio.name), reach).ok());
-        let radios = streams.map(|stream| (stream.source, stream.item)).collect();
+        let radios = streams.map(|stream| (stream.source, stream)).collect();
         if self.radios != radios {
             self.radios = radios;
             self.cause = Cause::default();
@@ -231,7 +236,7 @@ impl Review {
             } else if !is_lost && self.is_outdated(entry, &catalog, encoding) {
                 self.outdated.insert(entry.id)
             } else {
-                self.mark(entry, &catalog, member)
+                self.correct_radio(entry, member) || self.mark(entry, &catalog, member)
             };
             if has_changed {
                 self.repetitions = REPETITIONS;
@@ -259,7 +264,7 @@ impl Review {
         let radio = entry.source.and_then(|source| self.radios.get(&source));
         match radio {
             Some(radio) => {
-                member.files.insert(entry.id, radio.clone());
+                member.files.insert(entry.id, radio.item.clone());
                 self.adopted_radios.push(entry.id);
             }
             None if is_available(catalog, entry) => {}
@@ -270,6 +275,26 @@ impl Review {
             && (entry.is_held_by(&member.frames)
                 || member.engine.node().is_present(entry.supplier()));
         member.engine.adopt_pick(entry.id, keeps_packets);
+        true
+    }
+
+    /// Gives one of this node's picks the address that is now saved under its radio's name. Returns whether it had another.
+    fn correct_radio(&mut self, entry: &Entry, member: &mut Member) -> bool {
+        let is_radio = |item: &&Item| entry.is_pick() && address_of(&item.path).is_some();
+        let item = member.given_item(entry.id).filter(is_radio);
+        let Some(name) = item.and_then(|item| item.title.as_deref()) else {
+            return false;
+        };
+        let mut radios = self.radios.values();
+        let saved = radios.find(|radio| is_same_name(&radio.label.album, name));
+        let Some(saved) = saved.filter(|saved| entry.source != Some(saved.source)) else {
+            return false;
+        };
+        member.files.insert(entry.id, saved.item.clone());
+        member
+            .engine
+            .renew_song(entry.id, saved.source, &saved.label);
+        self.corrected_radios.push(entry.id);
         true
     }
 

@@ -9,6 +9,7 @@ use crate::sources::radio::Reach;
 use lanradio_core::station::queue::{Label, SourceId};
 
 /// An address that has arrived over the network.
+#[derive(PartialEq)]
 pub(super) struct Stream {
     /// Derived from the address alone, so every node recognises a saved radio in the queue.
     pub(super) source: SourceId,

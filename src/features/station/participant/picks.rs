@@ -31,17 +31,7 @@ impl Participant {
             .handle_guest_upload(call, guest, &mut self.member, now);
     }
 
-    /// Whether some picks have lost their owner. The node then needs [`Participant::set_radios`].
-    pub(crate) fn has_orphans(&self) -> bool {
-        self.member
-            .engine
-            .node()
-            .absent_pick_owners()
-            .next()
-            .is_some()
-    }
-
-    /// Sets the saved radios, and the addresses that this node may connect to when it adopts one.
+    /// Sets the saved radios, and the addresses that this node may connect to.
     pub(crate) fn set_radios(&mut self, saved: &Saved, reach: Reach) {
         self.sources.music.set_radios(saved, reach);
     }

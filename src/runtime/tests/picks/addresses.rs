@@ -2,9 +2,10 @@
 
 use super::super::disk::DEAD_RADIO;
 use super::super::{flags, looped};
-use super::{JAZZ, on_air, rooms};
+use super::{JAZZ, is_playing, on_air, rooms, save_radio};
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::request::Stop;
+use lanradio_core::site::{Edit, SavedEdit};
 use lanradio_wire::command::Change;
 
 fn address(address: &str, when: When) -> Enqueue {
@@ -102,6 +103,37 @@ fn interrupted_radio_returns_after_the_songs_and_before_those_that_waited() {
         world.pick(bar, &["x", "y"], When::Now);
         world.run(20.0);
         assert_eq!(world[hall].songs(), [JAZZ, "x", "y", JAZZ], "{is_sent}");
+    }
+}
+
+#[test]
+fn playing_radio_follows_its_corrected_address_also_through_a_takeover() {
+    const CORRECTED: &str = "http://radio.example.com/corrected";
+    for (leads, is_silent) in [(true, true), (true, false), (false, true)] {
+        let (mut world, hall, bar) = rooms(60);
+        if !leads {
+            world.pick(hall, &["a"], When::End);
+            world.run(2.0);
+        }
+        let radio = save_radio(&mut world);
+        world.enqueue(bar, radio).unwrap();
+        world.run(10.0);
+        world.disk.set_stalled(is_silent);
+        world.run(8.0);
+        let save = SavedEdit::SaveRadio("Jazz".into(), CORRECTED.into());
+        world.edit_site(hall, Edit::Saved(save)).unwrap();
+        world.run(0.5);
+        world.disk.set_stalled(false);
+        // A radio that still sounds first plays its reserve.
+        world.run(if is_silent { 2.5 } else { 6.5 });
+        assert!(
+            is_playing(&world, hall, CORRECTED),
+            "{leads} {is_silent}: {:?}",
+            world[hall].runs()
+        );
+        world.kill(bar);
+        world.run(10.0);
+        assert!(is_playing(&world, hall, CORRECTED), "{leads} {is_silent}");
     }
 }
 
