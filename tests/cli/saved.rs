@@ -206,7 +206,7 @@ fn playlists_radios_and_settings_survive_a_kill_and_are_restored_from_a_backup()
 
     let _second = room(&studio, "--library music");
     wait_for_songs(&studio, 3);
-    assert_eq!(json_of(&studio, "radio --json"), json!({ "radios": [] }));
+    assert_eq!(json_of(&studio, "radio --json")["radios"], json!([]));
     studio.run("site import site.json").exits(0);
     assert_eq!(titles(&studio, "mix"), ["two"]);
     assert_eq!(

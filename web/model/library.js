@@ -3,19 +3,20 @@
 /** @import { Choice, LibraryChoice, Song } from './types.js' */
 
 import { command } from './commands.js';
-import { press, submit } from './edits.js';
+import { confirmChange, press, sendEdit, submit } from './edits.js';
 import { hoursFor } from './hours.js';
-import { call } from './node.js';
-import { upcoming, whenNextPlays } from './queue.js';
-import { get, post } from './requests.js';
-import { queueTopic, shownStation, showsOwnStation, stationLabel, toStation, usedStations } from './stations.js';
+import { whyItWaits } from './queue.js';
+import { post } from './requests.js';
+import { queueTopic, shownStation, stationLabel, toStation, usedStations } from './stations.js';
 import { notify, state } from './store.js';
-import { count, titleOf } from './text.js';
+import { count, isSameName, titleOf } from './text.js';
 
 /** @typedef {{ entry: number, song: Song }} Entry A song in a playlist, and the id of its place there. */
 
-/** The most songs of another station's queue that are saved as a playlist. */
-const MOST_SAVED = 1000;
+/** @typedef {{ id: string, name: string }} Playlist A saved playlist. Requests name it by its id, which survives a rename. */
+
+/** @param {string} idOrName */
+export const findPlaylist = idOrName => state.site.playlists.find(({ id, name }) => id === idOrName || isSameName(name, idOrName));
 
 /**
  * Adds to the queue of the shown station.
@@ -30,8 +31,13 @@ export async function enqueue(choice, name, when) {
   const response = await command(toStation(post('enqueue', { ...choice, when, interlude })), { topic: queueTopic() });
   if (!response) return;
   const what = response.added > 1 ? `“${name}” (${count(response.added, 'song')})` : `“${name}”`;
-  const message = when === 'next' ? `${what} ${whenNextPlays()}` : `Added ${what} to the queue`;
-  notify(`${message}${where}${response.skipped ? `. Left out ${count(response.skipped, 'unavailable song')}.` : ''}`);
+  const waits = whyItWaits(response.first);
+  const sentences = [
+    when === 'next' ? `${what} ${waits || 'plays next'}${where}` : `Added ${what} to the queue${where}`,
+    when === 'end' && waits && `It ${waits}`,
+    response.skipped && `Left out ${count(response.skipped, 'unavailable song')}`,
+  ].filter(Boolean);
+  notify(sentences.length > 1 ? `${sentences.join('. ')}.` : sentences.join(''));
 }
 
 export async function rescan() {
@@ -45,53 +51,44 @@ export async function rescan() {
 export const createPlaylist = (name, choice = { songs: [] }) => submit(post('playlists/save', { name, ...choice }), `Created “${name}”`);
 
 /**
- * @param {string} name
+ * @param {Playlist} playlist
  * @param {LibraryChoice} choice
  */
-export const addToPlaylist = (name, choice) => press(post('playlists/add', { name, ...choice }), `Added to “${name}”`);
+export const addToPlaylist = ({ id, name }, choice) => press(post('playlists/add', { name: id, ...choice }), `Added to “${name}”`);
 
 /** @param {string} name */
 export async function saveQueue(name) {
-  const message = `Saved the queue as “${name}”`;
-  if (showsOwnStation()) return submit(post('playlists/save', { name, queue: true }), message);
-  const queue = await call(toStation(get('queue', { around: MOST_SAVED })));
-  const songs = [...queue.songs.filter(song => song.state === 'playing'), ...upcoming(queue)];
-  return submit(post('playlists/save', { name, songs: songs.flatMap(song => song.library_id ?? []) }), message);
+  const shown = shownStation();
+  const response = await sendEdit(post('playlists/save', { name, queue: true, station: shown && (shown.name ?? '-') }));
+  const leftOut = response.skipped ? `, without ${count(response.skipped, 'item')} from outside the library, such as a radio` : '';
+  return confirmChange(`Saved the queue as “${name}”${leftOut}`, response);
 }
 
 /**
- * @param {string} name
+ * @param {string} playlist Its id.
  * @param {Entry} moved
  * @param {Entry} [previous] The one to put it behind; none for the top.
  */
-export const moveInPlaylist = (name, { entry, song }, previous) =>
-  press(post('playlists/move', { name, entry, after: previous?.entry }), `Moved “${titleOf(song)}”`);
+export const moveInPlaylist = (playlist, { entry, song }, previous) =>
+  press(post('playlists/move', { name: playlist, entry, after: previous?.entry }), `Moved “${titleOf(song)}”`);
 
 /**
- * @param {string} name
+ * @param {string} playlist Its id.
  * @param {Entry} removed
  */
-export const removeFromPlaylist = (name, { entry, song }) => press(post('playlists/remove', { name, entry }), `Removed “${titleOf(song)}”`);
+export const removeFromPlaylist = (playlist, { entry, song }) =>
+  press(post('playlists/remove', { name: playlist, entry }), `Removed “${titleOf(song)}”`);
 
 /**
- * @param {string} name
+ * @param {string} playlist Its id.
  * @param {string} new_name
  * @param {number} revision
  */
-export const renamePlaylist = (name, new_name, revision) =>
-  submit(post('playlists/rename', { name, new_name }), `Renamed to “${new_name}”`, revision);
+export const renamePlaylist = (playlist, new_name, revision) =>
+  submit(post('playlists/rename', { name: playlist, new_name }), `Renamed to “${new_name}”`, revision);
 
-/**
- * @param {string} name
- * @param {number} revision
- */
-export const deletePlaylist = (name, revision) => press(post('playlists/delete', { name }), `Deleted “${name}”`, revision);
-
-/** The radios, and a revision that they are at least as new as. */
-export async function readRadios() {
-  const { revision } = state.site;
-  return { ...(await call(get('radios'))), revision };
-}
+/** @param {Playlist} playlist */
+export const deletePlaylist = ({ id, name }) => press(post('playlists/delete', { name: id }), `Deleted “${name}”`, state.site.revision);
 
 /**
  * @param {{ name: string, address: string, instead_of?: string }} radio

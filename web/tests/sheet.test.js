@@ -8,7 +8,14 @@ import { closeSheet, dropStrayTap, openSheet, openSheetOf } from '../views/sheet
 import { partial } from './support/site.js';
 
 /** @type {(view: any) => string} */
-const textOf = view => (typeof view === 'string' ? view : [view?.props?.children ?? view].flat().filter(one => one !== view).map(textOf).join(''));
+const textOf = view =>
+  typeof view === 'string'
+    ? view
+    : [view?.props?.children ?? view]
+        .flat()
+        .filter(one => one !== view)
+        .map(textOf)
+        .join('');
 
 test('a sheet shows its item as it is now, or says that it is gone', () => {
   let items = [{ id: 1, name: 'Early' }];
@@ -27,7 +34,9 @@ test('the second tap of a double tap is dropped if the first has opened or close
   const arrives = (timeStamp, clientY = 500, detail = 1) => {
     let isDropped = false;
     const stop = () => (isDropped = true);
-    dropStrayTap(partial({ type: 'click', timeStamp, clientX: 100, clientY, detail, preventDefault: stop, stopImmediatePropagation: stop }));
+    dropStrayTap(
+      partial({ type: 'click', timeStamp, clientX: 100, clientY, detail, preventDefault: stop, stopImmediatePropagation: stop }),
+    );
     return !isDropped;
   };
   closeSheet();

@@ -2,6 +2,7 @@
 
 /** @import { View } from '../vendor.js' */
 /** @import { Album, Artist, Choice, Genre, Song } from '../model/types.js' */
+/** @import { Playable } from './play-menu.js' */
 
 import { t } from '../model/language.js';
 import { enqueue } from '../model/library.js';
@@ -22,11 +23,13 @@ import { item } from './sheet.js';
 /**
  * In a list that can be played as a whole, which is `within`, a tap by staff plays on from the song, and a button opens its menu.
  * Elsewhere a tap opens the menu, and the button does the most common thing: staff play the song next, and guests wish for it.
- * `copy` counts the earlier copies of the song in the list.
+ * `copy` counts the earlier copies of the song in the list, and `isListed` says whether this one is still there.
  * @param {Song} song
- * @param {{ within?: List, key?: string, copy?: number, leading?: View, details?: string | null, trailing?: View, extras?: () => View }} options
+ * @param {{ within?: List, key?: string, copy?: number, leading?: View, details?: string | null, trailing?: View, extras?: () => View,
+ *   isListed?: () => boolean }} options
  */
-export function songRow(song, { within, key = song.id, copy, leading, details = dotted(song.artist, song.album), trailing, extras } = {}) {
+export function songRow(song, options = {}) {
+  const { within, key = song.id, copy, leading, details = dotted(song.artist, song.album), trailing, extras, isListed } = options;
   const { id, artist, artists = artist ? [artist] : [], album_id, available: isAvailable } = song;
   const name = song.title === undefined ? t('A song that has left the library') : titleOf(song);
   const choice = { songs: [id] };
@@ -38,7 +41,10 @@ export function songRow(song, { within, key = song.id, copy, leading, details = 
     ),
     extras?.(),
   ];
-  const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, extras: links };
+  const hasLeft = song.path === undefined;
+  const find = () => (isListed?.() === false ? undefined : playable);
+  /** @type {Playable} */
+  const playable = { choice, name, details: dotted(artist, song.album), art: art(), isAvailable, hasLeft, extras: links, find };
   const playOn =
     within &&
     isStaff() &&

@@ -1,6 +1,7 @@
 // The ways to play something from the library: its menu, and the buttons above an album, an artist, a folder or a playlist.
 
 /** @import { View } from '../vendor.js' */
+/** @import { Playlist } from '../model/library.js' */
 /** @import { Choice, LibraryChoice, Site } from '../model/types.js' */
 
 import { chooseStation } from '../model/events.js';
@@ -9,30 +10,27 @@ import { addToPlaylist, createPlaylist, enqueue } from '../model/library.js';
 import { play } from '../model/play.js';
 import { shownStation, stationLabel, usedStations } from '../model/stations.js';
 import { isGuest, isStaff, state } from '../model/store.js';
-import { isSameName } from '../model/text.js';
 import { wish } from '../model/wishes.js';
 import { html } from '../vendor.js';
 import { input, NOT_BLANK, useFields } from './fields.js';
 import { button, iconButton } from './parts.js';
-import { Form, item, openSheet } from './sheet.js';
+import { Form, item, openSheet, openSheetOf } from './sheet.js';
 import { hasChoiceOfRooms, openWhere } from './where.js';
 
 /**
- * Something that can be played. `extras` are further items of its menu.
- * @typedef {{ choice: Choice, name: string, details?: string, art?: View, isAvailable?: boolean, extras?: () => View }} Playable
+ * Something that can be played. `extras` are further items of its menu. If others can change it, `find` looks up its present state.
+ * A song that `hasLeft` is not in the library any more.
+ * @typedef {{ choice: Choice, name: string, details?: string, art?: View, isAvailable?: boolean, hasLeft?: boolean,
+ *   extras?: () => View, find?: () => Playable | undefined }} Playable
  */
 
-/** @typedef {{ verb: string, submit: (name: string, revision: number) => unknown, name?: string, revision?: number }} NameProps */
+/** @typedef {{ verb: string, submit: (name: string, revision: number) => unknown, playlist?: Playlist }} NameProps */
 
-/** @param {NameProps} props */
-function PlaylistName({ verb, submit, name = '', revision }) {
-  const [{ text }, set] = useFields({ text: name });
-  const reload = (/** @type {Site} */ site) => {
-    const present = site.playlists.find(playlist => isSameName(playlist.name, name));
-    if (!present) throw new Error(`Somebody else has just renamed or deleted “${name}”. Look for it in the list of playlists.`);
-    return present.name;
-  };
-  return html`<${Form} verb=${verb} revision=${revision} reload=${reload}
+/** @param {NameProps} props `playlist` is left out for a new one. */
+export function PlaylistName({ verb, submit, playlist }) {
+  const [{ text }, set] = useFields({ text: playlist?.name ?? '' });
+  const reload = (/** @type {Site} */ site) => site.playlists.find(({ id }) => id === playlist?.id)?.name ?? '';
+  return html`<${Form} verb=${verb} revision=${playlist && state.site.revision} reload=${reload}
     submit=${(/** @type {number} */ revision) => submit(text.trim(), revision)}>
     ${input('Name of the playlist', text, text => set({ text }), { name: 'name', ...NOT_BLANK, autofocus: true })}
   <//>`;
@@ -51,7 +49,7 @@ export const askPlaylistName = (title, props) => openSheet(title, '', () => html
 export const openPlaylists = (choice, name) =>
   openSheet('Add to a playlist', name, () => [
     item('add', 'New playlist', () => askPlaylistName('New playlist', { verb: 'Create', submit: name => createPlaylist(name, choice) })),
-    state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist.name, choice))),
+    state.site.playlists.map(playlist => item('playlist', playlist.name, () => addToPlaylist(playlist, choice))),
   ]);
 
 const stationChoice = () =>
@@ -64,12 +62,14 @@ const stationChoice = () =>
   </div>`;
 
 /** @param {Playable} playable */
-export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = true, extras }) =>
-  openSheet(
-    name,
+export const openPlayMenu = playable =>
+  openSheetOf(playable.find ?? (() => playable), ({ choice, name, details, art, isAvailable = true, hasLeft, extras }) => ({
+    title: name,
     details,
-    () => [
-      !isAvailable && html`<p class="note">${t('This is unavailable while its computer or disk is away.')}</p>`,
+    leading: art,
+    content: [
+      !isAvailable &&
+        html`<p class="note">${hasLeft ? t('A song that has left the library') : t('This is unavailable while its computer or disk is away.')}</p>`,
       isAvailable && isGuest() && 'songs' in choice && [stationChoice(), item('wish', t('Wish for this song'), () => wish(choice, name))],
       isAvailable &&
         isStaff() && [
@@ -82,8 +82,7 @@ export const openPlayMenu = ({ choice, name, details = '', art, isAvailable = tr
       isStaff() && !('radio' in choice || 'playlist' in choice) && item('playlist', 'Add to a playlist', () => openPlaylists(choice, name)),
       extras?.(),
     ],
-    art,
-  );
+  }));
 
 /** @param {Playable} playable */
 export const menuButton = playable =>

@@ -83,7 +83,7 @@ function Position({ queue }) {
   };
   const style = { '--share': String(length ? position / length : 0) };
   return html`<div class="position number ${pendingFor('seek')}">
-    <small>${duration(position)}</small>
+    <small>${queue.held_by !== 'radio' && duration(position)}</small>
     ${
       isStaff() && length
         ? html`<input id="seek" type="range" min="0" max=${Math.floor(length / 1000)} value=${Math.floor(position / 1000)} style=${style}

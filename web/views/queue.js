@@ -14,11 +14,11 @@ import { isGuest, isStaff, state } from '../model/store.js';
 import { digits, dotted, duration, titleOf } from '../model/text.js';
 import { isGuestsWish, isOwnWish, withdraw } from '../model/wishes.js';
 import { html, useState } from '../vendor.js';
-import { useJson } from './loading.js';
+import { useJson, useLatest } from './loading.js';
 import { button, cover, iconButton, More, row, withValue } from './parts.js';
 import { askPlaylistName, openPlaylists } from './play-menu.js';
 import { handle } from './reorder.js';
-import { item, openSheet } from './sheet.js';
+import { item, openSheet, openSheetOf } from './sheet.js';
 
 /** A queue with more songs than this has a search field. */
 const MANY = 15;
@@ -33,38 +33,32 @@ const REASONS = {
 const artOf = song => cover('song', song.album ?? song.title, coverOf(song));
 
 /** @param {Entry} song */
-function openMenu(song) {
-  openSheet(
-    titleOf(song),
-    dotted(song.artist, song.album),
-    () => {
-      if (!isStaff()) return null;
-      const [queue, { library_id }] = [shownQueue(), song];
-      // A search result from beyond the listed songs has no known neighbours.
-      const known = upcoming(queue);
-      const place = known.findIndex(({ id }) => id === song.id);
-      return [
-        item('play', 'Play now', () => playNow(song)),
-        item('next', 'Play next', () => playNext(song)),
-        place > 0 && item('up', 'Move up', () => move(song, place - 1)),
-        place >= 0 && place < known.length - (queue.beyond ? 2 : 1) && item('down', 'Move down', () => move(song, place + 1)),
-        library_id && item('playlist', 'Add to a playlist', () => openPlaylists({ songs: [library_id] }, titleOf(song))),
-        song.state === 'waiting' && item('remove', 'Remove', () => remove(song)),
-      ];
-    },
-    artOf(song),
-  );
+function menuOf(song) {
+  const [queue, { library_id }] = [shownQueue(), song];
+  // A search result from beyond the listed songs has no known neighbours.
+  const known = upcoming(queue);
+  const place = known.findIndex(({ id }) => id === song.id);
+  const content = isStaff() && [
+    item('play', 'Play now', () => playNow(song)),
+    song.state !== 'playing' && item('next', 'Play next', () => playNext(song)),
+    place > 0 && item('up', 'Move up', () => move(song, place - 1)),
+    place >= 0 && place < known.length - (queue.beyond ? 2 : 1) && item('down', 'Move down', () => move(song, place + 1)),
+    library_id && item('playlist', 'Add to a playlist', () => openPlaylists({ songs: [library_id] }, titleOf(song))),
+    song.state === 'waiting' && item('remove', 'Remove', () => remove(song)),
+  ];
+  return { title: titleOf(song), details: dotted(song.artist, song.album), leading: artOf(song), content };
 }
 
 /**
  * @param {Entry} song
  * @param {boolean} isMovable
+ * @param {{ current: Entry[] }} known The songs that the page has at any time.
  */
-const entryRow = (song, isMovable) =>
+const entryRow = (song, isMovable, known) =>
   row({
     key: song.id,
     class: `${song.unavailable ? 'unavailable' : ''} ${pendingIf(change => 'song' in change.body && change.body.song === song.id)}`,
-    open: () => openMenu(song),
+    open: () => openSheetOf(() => known.current.find(({ id }) => id === song.id), menuOf),
     leading: artOf(song),
     title: titleOf(song),
     details: [
@@ -96,12 +90,11 @@ function unavailableNote({ songs = 0, ...counts }) {
 }
 
 /** @param {Queue} queue */
-const openQueueMenu = queue =>
-  openSheet(t('Queue'), '', () => [
-    (playingOf(queue) || queue.waiting > 0) &&
-      item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', { verb: 'Save', submit: saveQueue })),
-    queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
-  ]);
+const queueMenu = queue => [
+  (playingOf(queue) || queue.waiting > 0) &&
+    item('playlist', 'Save as a playlist', () => askPlaylistName('Save the queue', { verb: 'Save', submit: saveQueue })),
+  queue.can_undo && item('undo', 'Put back the songs removed last', () => undo()),
+];
 
 /** @param {{ queue: Queue }} props */
 export function QueueList({ queue }) {
@@ -109,6 +102,7 @@ export function QueueList({ queue }) {
   const [typed, setTyped] = useState('');
   const [find, coming] = [typed.trim(), upcoming(queue)];
   const matches = useJson(find ? toStation(get('queue', { find, limit: state.listed + 1 })) : null, queue.at);
+  const known = useLatest([...queue.songs, ...(matches.value?.songs ?? [])], [matches.value]);
   const played = queue.songs.filter(song => song.state === 'played').reverse();
   /** @type {Entry[]} */
   const songs = find ? (matches.value?.songs ?? []) : showsPlayed ? played : coming;
@@ -136,7 +130,7 @@ export function QueueList({ queue }) {
       ${
         isStaff() &&
         (playingOf(queue) || waiting > 0 || queue.can_undo) &&
-        iconButton('more', 'More for the queue', () => openQueueMenu(queue))
+        iconButton('more', 'More for the queue', () => openSheet(t('Queue'), '', () => queueMenu(shownQueue())))
       }
     </header>
     ${!isGuest() && unavailableNote(queue.unavailable)}
@@ -145,7 +139,7 @@ export function QueueList({ queue }) {
       html`<input id="find" type="search" placeholder=${t('Find in the queue')} aria-label=${t('Find in the queue')}
         value=${typed} onInput=${withValue(setTyped)} />`
     }
-    <ol id="songs">${songs.slice(0, state.listed).map(song => entryRow(song, isStaff() && songs === coming && coming.length > 1))}</ol>
+    <ol id="songs">${songs.slice(0, state.listed).map(song => entryRow(song, isStaff() && songs === coming && coming.length > 1, known))}</ol>
     ${
       !isCut
         ? ending && html`<p class="hint">${ending}</p>`

@@ -95,6 +95,9 @@ pub(crate) struct MissingSong {
 pub(crate) struct Radios {
     /// The saved radios.
     pub(crate) radios: Vec<Radio>,
+    /// The site's `revision` at which this was read. Send it with an edit of what you have shown.
+    #[serde(default)]
+    pub(crate) revision: u64,
 }
 
 /// A saved radio.

@@ -150,6 +150,9 @@ impl SiteService {
         if let Some(result) = self.edits.repeated(request.number) {
             return reply.send(Ok(undone(result)));
         }
+        if let Edit::Saved(edit) = &mut request.edit {
+            edit.resolve_id(&site.saved());
+        }
         match check_against_timetable(&mut request, site) {
             Ok(()) => self.edits.apply(site, request, String::new(), reply, now),
             Err(error) => {

@@ -271,6 +271,15 @@ fn each_phone_removes_moves_and_puts_back_its_own_song_of_a_playlist() {
     cafe.has_playlist(&["b", "d", "c"]);
     undo(second);
     cafe.has_playlist(&["b", "c", "d"]);
+
+    // The song would have gone behind the one that is removed.
+    second.tap("More for d");
+    first.tap("More for b");
+    first.tap("Remove from the playlist");
+    second.shows(".songs b", &["c", "d"]);
+    second.tap("Move up");
+    second.settle();
+    cafe.has_playlist(&["d", "c"]);
 }
 
 #[test]
@@ -387,11 +396,16 @@ fn second_rename_of_a_playlist_says_that_it_has_been_renamed() {
     first.wait("$('.toast').textContent.startsWith('Renamed')");
     second.wait("(await (await fetch('/api/v1/site')).json()).playlists[0].name === 'Early'");
     second.tap("Rename");
-    second
-        .wait("$('dialog [role=alert]').textContent.startsWith('Somebody else has just renamed')");
+    let note = second.text("dialog [role=alert]");
+    assert!(
+        note.starts_with(CHANGED) && note.contains("Early"),
+        "{note}"
+    );
+    second.shows(".heading h1", &["Early"]);
     second.wait("$('dialog [name=name]').value === 'Late'");
     undo(first);
     cafe.stores(("site", "/playlists/0/name"), "Mix");
+    first.shows(".heading h1", &["Mix"]);
 }
 
 #[test]

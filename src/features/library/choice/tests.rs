@@ -51,6 +51,7 @@ pub(crate) fn catalog() -> Catalog {
 /// A saved playlist that has the name of a file.
 fn saved_mix() -> Saved {
     let playlist = site::Playlist {
+        id: "id-1".into(),
         name: "mix".into(),
         songs: vec![2],
         entries: vec![1],

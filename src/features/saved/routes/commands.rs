@@ -80,7 +80,7 @@ impl Command for AddToPlaylist {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct RemoveFromPlaylist {
-    /// The playlist's name.
+    /// The playlist's name or id.
     pub(crate) name: String,
     /// A song's `entry`, which means that song whatever others have done to the playlist.
     pub(crate) entry: Option<u64>,
@@ -118,7 +118,7 @@ impl Command for RemoveFromPlaylist {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct MoveInPlaylist {
-    /// The playlist's name.
+    /// The playlist's name or id.
     pub(crate) name: String,
     /// A song's position in the playlist, counted from 0.
     pub(crate) position: Option<usize>,
@@ -150,7 +150,7 @@ impl Command for MoveInPlaylist {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct RenamePlaylist {
-    /// The playlist's name.
+    /// The playlist's name or id.
     pub(crate) name: String,
     /// Its new name.
     pub(crate) new_name: String,
@@ -172,7 +172,7 @@ impl Command for RenamePlaylist {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct DeletePlaylist {
-    /// The playlist's name.
+    /// The playlist's name or id.
     pub(crate) name: String,
 }
 

@@ -21,7 +21,7 @@ use crate::api::http::response::{HttpResult, json};
 use crate::features::library::playlists::Playlist as AnyPlaylist;
 use crate::features::library::routes::Paging;
 use crate::features::library::service::SiteLibrary;
-use crate::features::site::request::GetSaved;
+use crate::features::site::request::{GetSaved, GetSite};
 
 /// The saved playlists and the playlist files.
 pub(crate) const PLAYLISTS: Endpoint<PlaylistQuery, Playlists> =
@@ -34,7 +34,7 @@ pub(crate) const RADIOS: Endpoint<(), Radios> =
 #[derive(Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistQuery {
-    /// The playlist whose songs to list.
+    /// The name or the id of the playlist whose songs to list.
     pub(crate) name: Option<String>,
     /// The number of items to skip.
     pub(crate) offset: Option<usize>,
@@ -124,6 +124,8 @@ async fn playlists(
 }
 
 async fn radios(client: RouteClient) -> HttpResult {
+    // This comes first, so that the revision includes no change that the list lacks.
+    let revision = client.call(GetSite).await?.revision;
     let saved = client.call(GetSaved).await?;
     let is_staff = client.is_staff().await?;
     let all = saved.radios.iter().map(|radio| Radio {
@@ -132,5 +134,6 @@ async fn radios(client: RouteClient) -> HttpResult {
     });
     Ok(json(&Radios {
         radios: all.collect(),
+        revision,
     }))
 }

@@ -19,7 +19,7 @@ use lanradio_core::site::{MAX_PLAYLIST_SONGS, Saved};
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct PlaylistSongs {
-    /// The playlist's name.
+    /// The playlist's name or id.
     pub(crate) name: String,
     /// These songs of the library, in this order.
     #[cfg_attr(test, schemars(with = "Option<Vec<crate::api::schema::ShortId>>"))]

@@ -91,6 +91,8 @@ pub struct Library {
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "PlaylistState"))]
 #[serde(default)]
 pub struct Playlist {
+    /// Its id, which a rename does not change. Every route takes it in place of the name.
+    pub id: String,
     /// The playlist's name.
     pub name: String,
     /// The number of songs.
@@ -261,6 +263,7 @@ impl Report {
         let saved = site.saved();
         let guests = site.guests();
         let playlists = saved.playlists.iter().map(|playlist| Playlist {
+            id: playlist.id.clone(),
             name: playlist.name.clone(),
             songs: playlist.songs.len(),
             revision: playlist.revision,

@@ -10,6 +10,7 @@ use lanradio_core::site::{Playlist, Radio};
 pub(in crate::server::mpd) fn saved() -> Saved {
     Saved {
         playlists: vec![Playlist {
+            id: "id-1".into(),
             name: "Mix".into(),
             songs: vec![3, 99, 1, 3],
             entries: vec![1, 2, 3, 4],

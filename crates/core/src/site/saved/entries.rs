@@ -152,15 +152,21 @@ impl<'a> Entries<'a> {
         Some(vec![self.mark(&entry, &format!("{position:x}"))])
     }
 
-    /// The changes that remove entries. An added run is deleted with its last entry.
+    /// The changes that remove entries. An added run is deleted if all of its entries go at once. Otherwise it stays, so that each
+    /// removal can be undone by itself.
     pub(super) fn remove(&self, removed: &BTreeSet<usize>) -> Changes {
-        let all = self.entries.iter().enumerate();
-        let staying = all.filter(|(at, _)| !removed.contains(at));
-        let staying = BTreeSet::from_iter(staying.map(|(_, entry)| entry.run));
-        let (marked, last): (Vec<&Entry<'_>>, Vec<_>) = removed
+        let mut going = BTreeMap::<_, usize>::new();
+        for at in removed {
+            *going.entry(self.entries[*at].run).or_default() += 1;
+        }
+        let goes_whole = |column: &str| {
+            let run = as_text(self.document.value(&self.key(column))).and_then(Run::parse);
+            column.starts_with(ADDED) && run.is_some_and(|run| run.songs.len() == going[column])
+        };
+        let (last, marked): (Vec<&Entry<'_>>, Vec<_>) = removed
             .iter()
             .map(|at| &self.entries[*at])
-            .partition(|entry| staying.contains(entry.run) || entry.run.starts_with(WHOLE));
+            .partition(|entry| goes_whole(entry.run));
         let emptied = BTreeSet::from_iter(last.iter().map(|entry| entry.run));
         let mut changes = self.document.clearing(PLAYLISTS, &self.row);
         changes.retain(|(key, _)| {

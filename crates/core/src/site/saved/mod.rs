@@ -39,6 +39,8 @@ pub struct Saved {
 /// A saved list of library songs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Playlist {
+    /// Its id, which a rename does not change.
+    pub id: String,
     /// Its name.
     pub name: String,
     /// The ids of its songs, in order.
@@ -96,11 +98,11 @@ impl Saved {
         }
     }
 
-    /// The playlist with this name, ignoring case.
+    /// The playlist with this id, or with this name in any case.
     pub fn playlist(&self, name: &str) -> Option<&Playlist> {
         self.playlists
             .iter()
-            .find(|playlist| is_same_name(&playlist.name, name.trim()))
+            .find(|playlist| playlist.id == name || is_same_name(&playlist.name, name.trim()))
     }
 
     /// The radio with this name, ignoring case.
@@ -161,6 +163,23 @@ impl Radio {
 }
 
 impl SavedEdit {
+    /// Replaces a playlist's id with its present name. Call this just before the edit is made. An id that is left makes it fail.
+    pub fn resolve_id(&mut self, saved: &Saved) {
+        if let SavedEdit::SavePlaylist(name, _)
+        | SavedEdit::AddToPlaylist(name, _)
+        | SavedEdit::InsertIntoPlaylist(name, ..)
+        | SavedEdit::RemoveFromPlaylist(name, _)
+        | SavedEdit::MoveInPlaylist(name, ..)
+        | SavedEdit::RemoveEntry(name, _)
+        | SavedEdit::MoveEntry(name, ..)
+        | SavedEdit::RenamePlaylist(name, _)
+        | SavedEdit::DeletePlaylist(name) = self
+            && let Some(playlist) = saved.playlists.iter().find(|one| one.id == *name)
+        {
+            name.clone_from(&playlist.name);
+        }
+    }
+
     /// What it does, in the past tense.
     pub(super) fn describe(&self) -> String {
         match self {
@@ -282,10 +301,11 @@ pub(super) fn is_head(key: &Key) -> bool {
     Saved::has_key(key) && !key.column.contains('.')
 }
 
-/// The row for a new playlist or radio. It follows from the name, so two people who create it at once get the same one.
-fn free_row(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
+/// The row for a new playlist or radio. It follows from the name and the `songs`, so two people who create the same thing at once get the
+/// same one, and different lists do not replace each other.
+fn free_row(name: &str, songs: &[u64], is_taken: impl Fn(&str) -> bool) -> String {
     let name = name.to_lowercase();
-    let mut rows = (0_u32..).map(|attempt| format!("{:016x}", hash(&(&name, attempt))));
+    let mut rows = (0_u32..).map(|attempt| format!("{:016x}", hash(&(&name, songs, attempt))));
     rows.find(|row| !is_taken(row)).unwrap_or_default()
 }
 

@@ -25,6 +25,8 @@ const MAX_EDIT_FIELDS: usize = 256;
 const CROWDED_AT: usize = 12_000;
 /// The name under which songs were last added. It keeps the playlist alive if somebody has deleted that without knowing of the songs.
 const KNOWN_AS: &str = "known_as";
+/// A playlist's id is this, followed by its row.
+const ID_PREFIX: &str = "id-";
 
 /// The playlists of a document.
 pub(super) struct Playlists<'a> {
@@ -74,6 +76,7 @@ impl<'a> Playlists<'a> {
             let songs = stored.entries.songs();
             let entries = stored.entries.ids();
             Playlist {
+                id: format!("{ID_PREFIX}{}", stored.row),
                 name: stored.name.clone(),
                 // JavaScript can hold 48 bits as a number.
                 revision: hash(&(&stored.name, &songs, &entries)) >> 16,
@@ -92,7 +95,7 @@ impl<'a> Playlists<'a> {
     pub(super) fn save(&self, lists: &[(&str, Vec<u64>)], seed: u64) -> Result<Changes, Refusal> {
         let mut by_name = BTreeMap::new();
         for (name, songs) in lists {
-            let name = checked_name(name)?;
+            let name = checked_playlist_name(name)?;
             by_name.insert(name.to_lowercase(), (name, songs));
         }
         self.check_limits(by_name.values().map(|(name, songs)| (*name, songs.len())))?;
@@ -105,7 +108,7 @@ impl<'a> Playlists<'a> {
                     }
                     changes.push(naming(old.row, NAME, name));
                 }
-                Err(_) => changes.extend(self.create(name, |new| new.replace(songs, seed))),
+                Err(_) => changes.extend(self.create(name, songs, |new| new.replace(songs, seed))),
             }
         }
         Ok(changes)
@@ -119,14 +122,16 @@ impl<'a> Playlists<'a> {
         added: &[u64],
         seed: u64,
     ) -> Result<Changes, Refusal> {
-        let name = checked_name(name)?;
+        let name = checked_playlist_name(name)?;
         let old = self.get(name).ok();
         let mut songs = old.map(|old| old.entries.songs()).unwrap_or_default();
         self.check_limits([(name, songs.len() + added.len())])?;
         let at = at.unwrap_or(songs.len());
         check_position(name, songs.len(), at.checked_sub(1))?;
         let Some(old) = old else {
-            return Ok(self.create(name, |new| new.insert(0, added, seed).unwrap_or_default()));
+            // Additions merge, so they meet in one playlist whatever their songs are.
+            let fill = |new: &Entries<'_>| new.insert(0, added, seed).unwrap_or_default();
+            return Ok(self.create(name, &[], fill));
         };
         songs.splice(at..at, added.iter().copied());
         let mut changes = self.or_anew(old, old.entries.insert(at, added, seed), &songs, seed);
@@ -174,7 +179,10 @@ impl<'a> Playlists<'a> {
     ) -> Result<Changes, Refusal> {
         let from = self.position(name, entry)?;
         let gap = match after {
-            Some(after) => self.position(name, after)? + 1,
+            Some(after) => {
+                let gone = |_| Refusal::Stale("removed a song beside that place".into());
+                self.position(name, after).map_err(gone)? + 1
+            }
             None => 0,
         };
         self.reorder(name, from, gap - usize::from(from < gap), seed)
@@ -189,7 +197,7 @@ impl<'a> Playlists<'a> {
 
     pub(super) fn rename(&self, name: &str, new_name: &str) -> Result<Changes, Refusal> {
         let old = self.get(name)?;
-        let new_name = checked_name(new_name)?;
+        let new_name = checked_playlist_name(new_name)?;
         if self.get(new_name).is_ok() && !is_same_name(&old.name, new_name) {
             return Err(Refusal::PlaylistExists(new_name.into()));
         }
@@ -209,9 +217,14 @@ impl<'a> Playlists<'a> {
         stored.ok_or_else(|| Refusal::NoSuchPlaylist(name.into()))
     }
 
-    /// The changes that make a playlist, which `fill` gives its entries.
-    fn create(&self, name: &str, fill: impl FnOnce(&Entries<'_>) -> Changes) -> Changes {
-        let row = free_row(name, |row| {
+    /// The changes that make a playlist, which `fill` gives its entries. Its row follows from `name` and `songs`.
+    fn create(
+        &self,
+        name: &str,
+        songs: &[u64],
+        fill: impl FnOnce(&Entries<'_>) -> Changes,
+    ) -> Changes {
+        let row = free_row(name, songs, |row| {
             self.named.values().any(|other| other.row == row)
         });
         let mut changes = BTreeMap::from_iter(self.document.clearing(PLAYLISTS, &row));
@@ -263,6 +276,15 @@ impl<'a> Playlists<'a> {
         }
         Ok(())
     }
+}
+
+/// Checks a name that a playlist is to have. An id gets here only if its playlist is gone, and must not name a new one.
+fn checked_playlist_name(name: &str) -> Result<&str, Refusal> {
+    let is_row = |row: &str| row.len() == 16 && row.bytes().all(|digit| digit.is_ascii_hexdigit());
+    if name.strip_prefix(ID_PREFIX).is_some_and(is_row) {
+        return Err(Refusal::NoSuchPlaylist(name.into()));
+    }
+    checked_name(name)
 }
 
 fn naming(row: &str, column: &str, name: &str) -> (Key, Option<Value>) {

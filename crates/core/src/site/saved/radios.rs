@@ -88,7 +88,9 @@ impl<'a> Radios<'a> {
             lengths.insert(name.to_lowercase(), checked_address(address)?.len());
             let row = match self.rows(name).last() {
                 Some(row) => row.into(),
-                None => free_row(name, |row| self.stored.iter().any(|one| one.row == row)),
+                None => free_row(name, &[], |row| {
+                    self.stored.iter().any(|one| one.row == row)
+                }),
             };
             changes.extend(self.write(&row, name, address));
         }

@@ -160,6 +160,8 @@ fn entry_means_the_same_song_after_other_edits() {
     }
     let again = world.submit(0, Edit::Saved(RemoveEntry(mix(), ids[0])));
     assert_eq!(again, Err(Refusal::NoSuchEntry(mix())));
+    let behind = world.submit(0, Edit::Saved(MoveEntry(mix(), ids[1], Some(ids[0]))));
+    assert!(matches!(behind, Err(Refusal::Stale(_))), "{behind:?}");
 }
 
 #[test]

@@ -184,6 +184,64 @@ fn playlists_of_both_sides_of_a_partition_survive_even_with_one_name() {
 }
 
 #[test]
+fn lists_that_are_created_at_once_under_one_name_survive_unless_they_are_alike() {
+    let mut world = World::of(&["bar", "hall"]);
+    world.network.apart.insert(0);
+    for (host, song) in [(0, 1), (1, 2)] {
+        edit(&mut world, host, save("different", vec![song]));
+        edit(&mut world, host, save("alike", vec![3]));
+        edit(&mut world, host, AddToPlaylist("added".into(), vec![song]));
+    }
+    heal(&mut world);
+    assert_eq!(
+        names(&world, 0),
+        ["added", "alike", "different", "different (2)"]
+    );
+    let both = ["different", "different (2)"].map(|name| songs(&world, 0, name).unwrap());
+    assert!(both == [[1], [2]] || both == [[2], [1]]);
+    assert_eq!(songs(&world, 0, "added").unwrap().len(), 2);
+}
+
+#[test]
+fn id_finds_a_playlist_after_a_rename_and_never_creates_one() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, save("mix", vec![1]));
+    let id = world.site(0).saved().playlists[0].id.clone();
+    let resolved = |world: &World, mut edit: SavedEdit| {
+        edit.resolve_id(&world.site(0).saved());
+        edit
+    };
+    edit(&mut world, 1, RenamePlaylist("mix".into(), "new".into()));
+    edit(&mut world, 1, save("mix", vec![1]));
+    let add = resolved(&world, AddToPlaylist(id.clone(), vec![2]));
+    edit(&mut world, 0, add);
+    assert_eq!(songs(&world, 1, &id), Some(vec![1, 2]));
+    assert_eq!(songs(&world, 1, "mix"), Some(vec![1]));
+    edit(&mut world, 1, DeletePlaylist("new".into()));
+    for late in [AddToPlaylist(id.clone(), vec![3]), save(&id, vec![3])] {
+        let late = resolved(&world, late);
+        assert_eq!(
+            refusal(&mut world, late),
+            Refusal::NoSuchPlaylist(id.clone())
+        );
+    }
+}
+
+#[test]
+fn removals_of_songs_that_were_added_together_are_undone_in_any_order() {
+    let mut world = World::of(&["bar", "hall"]);
+    edit(&mut world, 0, AddToPlaylist("mix".into(), vec![1, 2]));
+    let changes = [0, 1].map(|host| {
+        let removal = Edit::Saved(RemoveFromPlaylist("mix".into(), vec![0]));
+        world.edit(host, removal).change.unwrap()
+    });
+    for (change, expected) in changes.into_iter().zip([vec![1], vec![1, 2]]) {
+        world.edit(0, Edit::Undo(change));
+        assert_eq!(songs(&world, 1, "mix"), Some(expected));
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn years_of_deleted_playlists_do_not_fill_the_document() {
     let mut world = World::of(&["bar"]);

@@ -8,6 +8,7 @@ use lanradio_timetable::Action;
 /// A site with the saved playlist "Folk", which has the name of a genre.
 fn saved() -> Saved {
     let playlist = Playlist {
+        id: "id-1".into(),
         name: "Folk".into(),
         songs: vec![2],
         entries: vec![1],
