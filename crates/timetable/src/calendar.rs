@@ -1,11 +1,14 @@
 //! Special days: the day type of each date, and the dates without bells.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
 
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use crate::days::{DayType, Days};
+use crate::refusal::Refusal;
 
 /// The assignment of a day type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -18,6 +21,19 @@ pub struct SpecialDay {
     /// A name for people, such as "Easter holidays". It may be empty.
     #[serde(default)]
     pub label: String,
+}
+
+/// Identifies a special day, whatever becomes of its days. It is the number of its row, and is displayed as six hexadecimal digits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DayId(pub(crate) u32);
+
+/// How an edit names an existing special day. It is parsed from an id or from days, which never look alike.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WhichDay {
+    /// The one with this id.
+    Id(DayId),
+    /// The one with exactly these days.
+    Days(Days),
 }
 
 /// The special days of a site.
@@ -50,6 +66,23 @@ impl Calendar {
     /// Whether no bell rings on a date.
     pub fn is_silent(&self, date: Date) -> bool {
         self.silent.contains(&date)
+    }
+}
+
+impl fmt::Display for DayId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:06x}", self.0)
+    }
+}
+
+impl FromStr for WhichDay {
+    type Err = Refusal;
+
+    fn from_str(text: &str) -> Result<WhichDay, Refusal> {
+        match u32::from_str_radix(text, 16) {
+            Ok(row) if text.len() == 6 => Ok(WhichDay::Id(DayId(row))),
+            _ => text.parse().map(WhichDay::Days),
+        }
     }
 }
 

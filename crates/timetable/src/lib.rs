@@ -29,7 +29,7 @@ pub mod states;
 mod table;
 mod when;
 
-pub use calendar::{Calendar, SpecialDay};
+pub use calendar::{Calendar, DayId, SpecialDay, WhichDay};
 pub use days::{BUILT_IN_DAY_TYPES, DayType, Days, Weekdays, parse_date};
 pub use edits::{DayChanges, Edit, Effect, Replace, RuleChanges};
 pub use length::Length;

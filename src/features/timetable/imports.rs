@@ -192,7 +192,7 @@ impl CalendarImport {
             unclear_end: plan.unclear_end.map(doubt),
             missing_end: plan.missing_end.map(doubt),
             silenced: silenced.collect(),
-            removed_days: plan.removed.iter().map(SpecialDay::new).collect(),
+            removed_days: SpecialDay::list(&plan.removed, table),
         }
     }
 }

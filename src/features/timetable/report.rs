@@ -149,6 +149,8 @@ pub(crate) enum Edge {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub(crate) struct SpecialDay {
+    /// Its id, which stays when its days change.
+    pub(crate) id: String,
     /// A weekday, a date or a range: `wed`, `2027-03-01` or `2027-03-01..2027-03-05`.
     pub(crate) days: String,
     /// Its day type.
@@ -258,7 +260,7 @@ impl Report {
                 .map(|date| Day::new(table, date, &zone))
                 .collect(),
             next: Event::next(situation, |_| true),
-            special_days: table.calendar.special.iter().map(SpecialDay::new).collect(),
+            special_days: SpecialDay::list(&table.calendar.special, table),
             silent_days: table
                 .calendar
                 .silent
@@ -336,12 +338,16 @@ impl Rule {
 }
 
 impl SpecialDay {
-    pub(crate) fn new(day: &timetable::SpecialDay) -> SpecialDay {
-        SpecialDay {
+    /// Some of the special days of `table`.
+    pub(crate) fn list(days: &[timetable::SpecialDay], table: &Timetable) -> Vec<SpecialDay> {
+        let id_of = |days| table.day_ids.get(&days).map(ToString::to_string);
+        let show = |day: &timetable::SpecialDay| SpecialDay {
+            id: id_of(day.days).unwrap_or_default(),
             days: day.days.to_string(),
             r#type: day.day_type.to_string(),
             label: day.label.clone(),
-        }
+        };
+        days.iter().map(show).collect()
     }
 }
 

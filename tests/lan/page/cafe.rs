@@ -161,7 +161,11 @@ impl Cafe {
             { "days": "mon", "type": "holiday", "label": "Closed" },
             { "days": "2097-12-24..2097-12-26", "type": "holiday", "label": "Christmas" },
         ]);
-        assert_eq!(self.json("schedule")["special_days"], special_days);
+        let mut stored = self.json("schedule")["special_days"].take();
+        for day in stored.as_array_mut().unwrap() {
+            day.as_object_mut().unwrap().remove("id").unwrap();
+        }
+        assert_eq!(stored, special_days);
     }
 
     fn change_settings(&self) {

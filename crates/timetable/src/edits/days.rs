@@ -21,6 +21,8 @@ pub struct DayChanges {
     removed: BTreeSet<Assignment>,
     added: BTreeSet<Assignment>,
     mappings: Vec<Mapping>,
+    /// The former and the new days of a special day that keeps its row, and thus its id.
+    moved: Option<(Days, Days)>,
 }
 
 impl DayChanges {
@@ -35,6 +37,7 @@ impl DayChanges {
             removed: &before - &after,
             added: &after - &before,
             mappings,
+            moved: None,
         }
     }
 
@@ -44,9 +47,6 @@ impl DayChanges {
         days: Vec<SpecialDay>,
         former: Option<Days>,
     ) -> Result<(DayChanges, Vec<String>), Refusal> {
-        if let Some(former) = former {
-            DayChanges::unassigning(table, former)?;
-        }
         let mut wanted = BTreeMap::new();
         for day in days {
             check_label(&day.label)?;
@@ -57,26 +57,23 @@ impl DayChanges {
         let old = table.assignments.iter().cloned();
         let (replaced, others): (Vec<_>, Vec<_>) =
             old.partition(|old| wanted.contains_key(&old.day.days) || Some(old.day.days) == former);
+        let vacated = former.filter(|days| !wanted.contains_key(days));
+        let moved = vacated.zip(wanted.keys().next().copied());
         let combined = combine(others.clone(), wanted.into_values().collect());
         // Even unchanged days are written, so that they beat the edits of a node that is offline.
         let mut changes = DayChanges::between(&others, &combined.assignments, Vec::new());
         changes.removed.extend(replaced);
+        changes.moved = moved;
         Ok((changes, combined.warnings))
     }
 
     /// The changes that remove the assignments for exactly these days.
-    pub(super) fn unassigning(table: &Timetable, days: Days) -> Result<DayChanges, Refusal> {
+    pub(super) fn unassigning(table: &Timetable, days: Days) -> DayChanges {
         let removed = table.assignments.iter().filter(|old| old.day.days == days);
-        let removed = BTreeSet::from_iter(removed.cloned());
-        if removed.is_empty() {
-            return Err(Refusal::NotFound(format!(
-                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
-            )));
-        }
-        Ok(DayChanges {
-            removed,
+        DayChanges {
+            removed: removed.cloned().collect(),
             ..DayChanges::default()
-        })
+        }
     }
 
     /// How many dates, ranges and sets of weekdays are new to the timetable.
@@ -150,6 +147,11 @@ impl DayChanges {
             if self.removed.contains(old) || evicted.contains(old) {
                 freed.extend(reusable.insert(old.day.days, *row));
             }
+        }
+        if let Some((from, to)) = self.moved
+            && let Some(row) = reusable.remove(&from)
+        {
+            freed.extend(reusable.insert(to, row));
         }
         let mut written = Vec::new();
         let mut without_row = Vec::new();

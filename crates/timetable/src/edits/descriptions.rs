@@ -8,6 +8,7 @@ impl Edit {
     /// What the edit does to `table`, in the past tense; `None` for the alarm.
     pub(super) fn describe(&self, table: &Timetable) -> Option<String> {
         let by_id = |ids: &[RuleId]| of_rules(ids.iter().filter_map(|id| table.rule(*id)));
+        let days_of = |which| table.days_of(which).ok();
         Some(match self {
             Edit::AddRules {
                 rules,
@@ -23,9 +24,9 @@ impl Edit {
             Edit::EnableRules(ids, false) => format!("disabled {}", by_id(ids)),
             Edit::Zone(_) => "set the time zone".into(),
             Edit::AssignDays(days) => format!("assigned the day type {}", days.first()?.day_type),
-            Edit::ChangeDay(days, _) => format!("changed the special day {days}"),
+            Edit::ChangeDay(old, _) => format!("changed the special day {}", days_of(*old)?),
             Edit::ChangeDays(_) => "imported a calendar".into(),
-            Edit::UnassignDays(days) => format!("removed the special day {days}"),
+            Edit::UnassignDays(old) => format!("removed the special day {}", days_of(*old)?),
             Edit::Silence(date, true) => format!("silenced the bells on {date}"),
             Edit::Silence(date, false) => format!("restored the bells on {date}"),
             Edit::PutSound(sound) => format!("stored the sound {}", sound.name),

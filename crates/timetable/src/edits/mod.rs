@@ -11,7 +11,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::Serialize;
 
-use crate::calendar::SpecialDay;
+use crate::calendar::{SpecialDay, WhichDay};
 use crate::days::{Days, parse_date};
 use crate::refusal::{Refusal, quoted};
 use crate::rule::{Rule, RuleId};
@@ -56,12 +56,12 @@ pub enum Edit {
     Zone(TimeZone),
     /// Assigns day types, replacing existing assignments for the same days. Imported days give way to a holiday.
     AssignDays(Vec<SpecialDay>),
-    /// Replaces the assignment for these days with others.
-    ChangeDay(Days, Vec<SpecialDay>),
+    /// Replaces a special day with others, one of which keeps its id.
+    ChangeDay(WhichDay, Vec<SpecialDay>),
     /// Carries out the [plan](crate::calendar_import::Plan) for a calendar.
     ChangeDays(DayChanges),
-    /// Removes the assignment for these days.
-    UnassignDays(Days),
+    /// Removes a special day.
+    UnassignDays(WhichDay),
     /// Silences the bells on a date, or restores them.
     Silence(Date, bool),
     /// Adds a sound, replacing any with the same name.
@@ -163,10 +163,11 @@ impl Edit {
 
             Edit::Zone(zone) => editor.set_zone(Some(&zone))?,
             Edit::AssignDays(days) => editor.assign_days(days, None)?,
-            Edit::ChangeDay(old, days) => editor.assign_days(days, Some(old))?,
+            Edit::ChangeDay(old, days) => editor.assign_days(days, Some(table.days_of(old)?))?,
             Edit::ChangeDays(changes) => editor.change_days(&changes, None)?,
-            Edit::UnassignDays(days) => {
-                editor.change_days(&DayChanges::unassigning(table, days)?, Some(days))?
+            Edit::UnassignDays(old) => {
+                let days = table.days_of(old)?;
+                editor.change_days(&DayChanges::unassigning(table, days), Some(days))?;
             }
             Edit::Silence(date, is_on) => editor.silence(date, is_on)?,
             Edit::PutSound(sound) => editor.put_sound(&sound)?,

@@ -15,8 +15,8 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use crate::as_text::serde_as_text;
-use crate::calendar::Calendar;
-use crate::days::{BUILT_IN_DAY_TYPES, DayType, parse_date};
+use crate::calendar::{Calendar, DayId, WhichDay};
+use crate::days::{BUILT_IN_DAY_TYPES, DayType, Days, parse_date};
 use crate::origins::{Assignment, TitleChoice, title_key};
 use crate::refusal::{Refusal, quoted};
 use crate::rule::{Rule, RuleId, check_sound_name};
@@ -81,6 +81,8 @@ pub struct Timetable {
     pub calendar: Calendar,
     /// The special days with their origins, sorted by days. Several calendars can have the same days.
     pub assignments: Vec<Assignment>,
+    /// The id of each special day, by its days.
+    pub day_ids: BTreeMap<Days, DayId>,
     /// What imports do with the events of these titles, sorted by title.
     pub title_choices: Vec<TitleChoice>,
     /// The stored sounds, sorted by name.
@@ -127,8 +129,10 @@ impl Timetable {
         let rows = RuleRows::of(document);
         let (mut rules, _) = rows.rules();
         rules.sort_by_key(|rule| (rule.when.times().start(), rule.id));
-        let days = DayRows::of(document).valid.into_iter();
-        let mut assignments = Vec::from_iter(days.map(|(_, one)| one));
+        let days = DayRows::of(document).valid;
+        let mut day_ids = BTreeMap::new();
+        day_ids.extend(days.iter().map(|(row, one)| (one.day.days, DayId(*row))));
+        let mut assignments = Vec::from_iter(days.into_iter().map(|(_, one)| one));
         let special = latest(
             assignments
                 .iter()
@@ -153,6 +157,7 @@ impl Timetable {
                 silent: Vec::from_iter(BTreeSet::from_iter(silent)),
             },
             assignments,
+            day_ids,
             title_choices: latest(titles),
             sounds: rows.sounds.into_sounds(),
             alarm: raises::current(&raises).cloned(),
@@ -234,6 +239,21 @@ impl Timetable {
     /// The rule with this id.
     pub fn rule(&self, id: RuleId) -> Option<&Rule> {
         self.rules.iter().find(|rule| rule.id == id)
+    }
+
+    /// The present days of a special day.
+    pub(crate) fn days_of(&self, which: WhichDay) -> Result<Days, Refusal> {
+        match which {
+            WhichDay::Days(days) if self.day_ids.contains_key(&days) => Ok(days),
+            WhichDay::Days(days) => Err(Refusal::NotFound(format!(
+                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
+            ))),
+            WhichDay::Id(id) => self
+                .day_ids
+                .iter()
+                .find_map(|(days, other)| (*other == id).then_some(*days))
+                .ok_or_else(|| Refusal::NotFound("that special day has been removed".into())),
+        }
     }
 
     /// The stored sound with this name, ignoring case.

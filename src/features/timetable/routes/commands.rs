@@ -58,7 +58,7 @@ pub(crate) struct AssignDays {
     pub(crate) r#type: String,
     /// What people call the days.
     pub(crate) label: Option<String>,
-    /// The days of a special day that this one replaces, as the timetable lists them.
+    /// The special day that this one replaces: its `id`, which this one keeps, or its days as the timetable lists them.
     pub(crate) instead_of: Option<String>,
 }
 
@@ -91,7 +91,7 @@ impl Command for AssignDays {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct UnassignDays {
-    /// Its weekday, date or range, as the timetable lists it.
+    /// Its `id`, or its weekday, date or range as the timetable lists it.
     pub(crate) days: Words,
 }
 

@@ -11,7 +11,7 @@ use jiff::tz::TimeZone;
 use super::{Id, World, flags, looped};
 use crate::features::site::request::{GetSite, UndoChange};
 use crate::features::timetable::request::{EditTimetable, GetSituation, GetTimetable};
-use lanradio_timetable::{Action, Edit, Rule, SpecialDay};
+use lanradio_timetable::{Action, Edit, Rule, SpecialDay, WhichDay};
 use lanradio_wire::command::Change;
 
 /// A rule for music as it is typed.
@@ -113,7 +113,7 @@ fn removal_and_undo_that_are_repeated_through_another_node_succeed_and_act_once(
     let assign = Edit::AssignDays(vec![day]);
     world.ask(nodes[0], request(1, &assign)).unwrap();
     for (number, edit) in [
-        (2, Edit::UnassignDays(days)),
+        (2, Edit::UnassignDays(WhichDay::Days(days))),
         (3, Edit::RemoveRules(vec![id])),
     ] {
         let [first, again] = nodes.map(|node| {
