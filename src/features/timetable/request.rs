@@ -174,6 +174,8 @@ pub struct OwnLog {
     /// The bells, newest first.
     #[cfg_attr(test, schemars(with = "Vec<crate::api::schema::BellEntry>"))]
     pub entries: Vec<Entry>,
+    /// Whether the room has yet to add the bells that it missed while it was down.
+    pub catching_up: bool,
 }
 
 /// Checks whether a sound would be accepted, before its file is received.

@@ -5,10 +5,11 @@
 
 import { get } from '../../model/requests.js';
 import { linkTo } from '../../model/route.js';
+import { state } from '../../model/store.js';
 import { count, dotted, warningsOf } from '../../model/text.js';
 import { dateOf, dayName, timeOf } from '../../model/timetable/dates.js';
 import { capital } from '../../model/timetable/when.js';
-import { html, useState } from '../../vendor.js';
+import { html, useEffect, useState } from '../../vendor.js';
 import { checkbox } from '../fields.js';
 import { useJson } from '../loading.js';
 import { button, empty } from '../parts.js';
@@ -17,6 +18,8 @@ import { entry } from './rules.js';
 const [FEWEST, MOST] = [100, 1000];
 /** More rooms than this with the same outcome are counted instead of named, unless they missed the bell. */
 const MOST_NAMED = 4;
+/** A room that has just come back needs a few seconds to log the bells that it missed. */
+const ASK_AGAIN_MS = 5000;
 const OUTCOMES = { missed: 'Missed in', unknown: 'No report from', muted: 'Muted in' };
 
 /** @param {Bell} bell */
@@ -52,13 +55,27 @@ const row = (bell, index, words) =>
   });
 
 /**
- * The schedule is loaded again after every bell, and the log with it.
- * @param {{ schedule: Schedule }} props
+ * Loads the log with the schedule, which is loaded after every bell, and again while a room that is online has not reported.
+ * @param {Schedule} schedule
+ * @param {number} limit
  */
+function useLog(schedule, limit) {
+  const loaded = useJson(get('schedule/log', { limit }), schedule);
+  useEffect(() => {
+    const isAwaited = (/** @type {Outcome} */ { name, outcome }) =>
+      outcome === 'unknown' && state.site.rooms.some(room => room.name === name && room.online);
+    if (document.hidden || !loaded.value?.bells.some(bell => bell.rooms.some(isAwaited))) return;
+    const timer = setTimeout(loaded.reload, ASK_AGAIN_MS);
+    return () => clearTimeout(timer);
+  }, [loaded.value]);
+  return loaded;
+}
+
+/** @param {{ schedule: Schedule }} props */
 export function Log({ schedule }) {
   const [limit, setLimit] = useState(FEWEST);
   const [onlyMissed, setOnlyMissed] = useState(false);
-  const { value, error } = useJson(get('schedule/log', { limit }), schedule);
+  const { value, error } = useLog(schedule, limit);
   if (!value) return error ? html`<p class="hint" role="alert">${error}</p>` : html`<p class="hint pending">Asking the rooms…</p>`;
   const log = /** @type {{ bells: Bell[], warnings: string[] }} */ (value);
   const [{ bells }, warnings] = [log, warningsOf(log)];
@@ -84,7 +101,7 @@ export function Log({ schedule }) {
 /** @param {{ schedule: Schedule }} props */
 export function MissedToday({ schedule }) {
   /** @type {Bell[]} */
-  const bells = useJson(get('schedule/log', { limit: FEWEST }), schedule).value?.bells ?? [];
+  const bells = useLog(schedule, FEWEST).value?.bells ?? [];
   const today = bells.filter(bell => dateOf(bell.at) === schedule.today);
   const missed = today.filter(isMissed).length;
   const unreported = new Set(

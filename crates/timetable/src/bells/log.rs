@@ -17,8 +17,10 @@ use crate::table::Timetable;
 pub struct RoomLog<'a> {
     /// The speaker.
     pub room: Room<'a>,
-    /// Its latest entries; `None` if it is offline, or does not answer.
-    pub entries: Option<&'a [Entry]>,
+    /// Its latest entries.
+    pub entries: &'a [Entry],
+    /// False if it is offline, does not answer, or has yet to log the bells that it missed while it was down.
+    pub is_complete: bool,
 }
 
 /// One bell of the site's log.
@@ -30,7 +32,7 @@ pub struct Line {
     pub rooms: Vec<(usize, Option<Outcome>)>,
 }
 
-/// The latest `limit` bells, newest first. With the site's `time`, they include those that were due only in rooms whose logs are missing.
+/// The latest `limit` bells, newest first. With the site's `time`, they include those that were due only in rooms whose logs are incomplete.
 pub fn merge(
     table: &Timetable,
     logs: &[RoomLog<'_>],
@@ -39,16 +41,13 @@ pub fn merge(
 ) -> Vec<Line> {
     let mut lines = BTreeMap::new();
     for (index, log) in logs.iter().enumerate() {
-        for entry in take_due(log.entries.unwrap_or_default(), limit) {
+        for entry in take_due(log.entries, limit) {
             if let Some(line) = line_of(&mut lines, &entry.bell, limit) {
                 line.add(index, Some(entry.outcome));
             }
         }
     }
-    let missing = logs
-        .iter()
-        .enumerate()
-        .filter(|(_, log)| log.entries.is_none());
+    let missing = logs.iter().enumerate().filter(|(_, log)| !log.is_complete);
     let hidden = lines
         .values()
         .flatten()
@@ -124,7 +123,7 @@ impl Line {
     }
 
     fn add(&mut self, index: usize, outcome: Option<Outcome>) {
-        if self.rooms.last().is_none_or(|(last, _)| *last != index) {
+        if self.rooms.iter().all(|(other, _)| *other != index) {
             self.rooms.push((index, outcome));
         }
     }

@@ -144,6 +144,11 @@ impl Bells {
         !record.has_disk() || record.past().is_some()
     }
 
+    /// True until the room has logged the bells that were due while it was down. That needs a trusted time and a write to the disk.
+    pub fn is_catching_up(&self) -> bool {
+        matches!(self.downtime, Downtime::Probing(_))
+    }
+
     /// The latest bells that have a result, newest first. Silenced bells do not count against `limit`.
     pub fn log(&self, limit: usize) -> Vec<Entry> {
         let is_pending =

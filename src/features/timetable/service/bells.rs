@@ -9,6 +9,7 @@ use super::context::{Context, Outputs};
 use super::sounds::Sounds;
 use crate::base::storage::Storage;
 use crate::features::timetable::bell_file::BellFile;
+use crate::features::timetable::request::OwnLog;
 use crate::output::speaker::ClipPlayer;
 use crate::reporting::monitor::metrics::BellCounts;
 use crate::reporting::notice::{Notice, TimetableNotice};
@@ -54,8 +55,11 @@ impl Bells {
     }
 
     /// The latest entries of the record.
-    pub(super) fn log(&mut self, limit: usize) -> Vec<Entry> {
-        self.machine.log(limit)
+    pub(super) fn log(&self, limit: usize) -> OwnLog {
+        OwnLog {
+            entries: self.machine.log(limit),
+            catching_up: self.machine.is_catching_up(),
+        }
     }
 
     /// The time of the latest bell, if the room was muted then.

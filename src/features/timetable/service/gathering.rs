@@ -57,6 +57,7 @@ impl Gathering {
         let speakers = self.view.rooms.iter().flat_map(|room| &room.speakers);
         let speakers: Vec<_> = speakers.collect();
         let answers = self.ask(&speakers, home, client);
+        let mut warnings = BTreeSet::new();
         let logs = speakers.iter().zip(&answers).map(|(speaker, answer)| {
             let is_own = speaker.node.is_some_and(|node| node.addr.is_none());
             let log = if is_own {
@@ -64,21 +65,20 @@ impl Gathering {
             } else {
                 answer.as_ref()
             };
+            if log.is_none() {
+                warnings.insert(warning(speaker));
+            }
             RoomLog {
                 room: Room {
                     name: &speaker.name,
                     id: speaker.info.id,
                     station: speaker.station.as_deref(),
                 },
-                entries: log.map(|log| &log.entries[..]),
+                entries: log.map_or(&[], |log| &log.entries),
+                is_complete: log.is_some_and(|log| !log.catching_up),
             }
         });
         let logs: Vec<_> = logs.collect();
-        let missing = speakers
-            .iter()
-            .zip(&logs)
-            .filter(|(_, log)| log.entries.is_none());
-        let warnings: BTreeSet<_> = missing.map(|(speaker, _)| warning(speaker)).collect();
         let lines = bells::merge(&self.table, &logs, self.time, self.limit);
         let bells: Vec<_> = lines
             .iter()
@@ -174,7 +174,7 @@ fn address(speaker: &SpeakerView) -> Option<SocketAddr> {
 
 fn absence(speaker: &SpeakerView) -> &'static str {
     if speaker.is_online() {
-        "does not answer"
+        "does not answer, or has only just started"
     } else {
         "is offline"
     }

@@ -83,9 +83,7 @@ impl Log {
             .waiting
             .extract_if(.., |one| is_read || now >= one.deadline)
         {
-            let own = OwnLog {
-                entries: bells.log(one.limit),
-            };
+            let own = bells.log(one.limit);
             match one.reply {
                 LogReply::Own(reply) => reply.send(Ok(own)),
                 LogReply::Site(reply) if Arc::strong_count(&self.gathering) > MAX_GATHERING => {
