@@ -97,6 +97,8 @@ struct Reading {
 pub(super) enum BackupError {
     #[error("this is not a backup of a site: {0}; use a file from lanradio site export")]
     Malformed(#[from] serde_json::Error),
+    #[error("this file is empty; choose the backup again, or make a new one")]
+    Empty,
     #[error("this backup comes from a newer lanradio; update this computer")]
     Newer,
     #[error("this is larger than any backup; use a file from lanradio site export")]
@@ -151,6 +153,9 @@ pub(super) fn write(contents: Contents) -> String {
 
 /// Reads a backup of this release or an earlier one.
 pub(super) fn parse(text: &[u8]) -> Result<Contents, BackupError> {
+    if text.trim_ascii().is_empty() {
+        return Err(BackupError::Empty);
+    }
     if text.len() > MAX_BACKUP_BYTES {
         return Err(BackupError::TooLarge);
     }

@@ -109,7 +109,7 @@ fn backup_has_the_timetable_but_not_the_alarm() {
 #[test]
 fn other_files_are_refused_with_a_reason() {
     for (text, reason) in [
-        (String::new(), "not a backup"),
+        (String::new(), "file is empty"),
         ("{}".into(), "not a backup"),
         (BACKUP[..50].into(), "line 4"),
         (BACKUP.replace("40", "4.5"), "whole number"),
