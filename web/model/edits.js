@@ -48,12 +48,22 @@ export async function press(request, message, revision, options = { lane: 'edits
 export function confirmChange(message, response) {
   const [warnings, { change }] = [warningsOf(response), response];
   const sentences = [message, ...warnings.map(warning => warning.charAt(0).toUpperCase() + warning.slice(1).replace(/\.$/, ''))];
-  notify(warnings.length ? `${sentences.join('. ')}.` : message, change ? { label: 'Undo', run: () => undo(change) } : undefined);
+  const action = change ? { label: 'Undo', run: () => undo(change), needsStaff: true } : undefined;
+  notify(warnings.length ? `${sentences.join('. ')}.` : message, action);
   return true;
 }
 
 /** @param {string} change */
-async function undo(change) {
+export async function undo(change) {
   const response = await command(post('site/undo', { change }), { lane: 'edits' });
   if (response) notify(`Undid the change that ${response.undone}`);
+}
+
+/**
+ * Makes a change again, by taking back its undo.
+ * @param {string} undoneBy The id of the undo.
+ * @param {string} what What the change did.
+ */
+export async function redo(undoneBy, what) {
+  if (await command(post('site/undo', { change: undoneBy }), { lane: 'edits' })) notify(`Redid the change that ${what}`);
 }

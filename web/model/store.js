@@ -2,6 +2,7 @@
 
 /** @import { CommandRoute } from './request-types.js' */
 /** @import { View } from '../vendor.js' */
+/** @import { Schedule } from './timetable/types.js' */
 /** @import { Peer, Queue, Site } from './types.js' */
 
 import { recall, recallJson, remember } from './browser.js';
@@ -16,7 +17,7 @@ import { recall, recallJson, remember } from './browser.js';
  *   `song` is its id in the queue, or else in the library.
  * @typedef {{ station: string, room: string }} Chosen The page shows the station of the room with this id. `station` counts while
  *   there is no such room, and is empty for the unnamed one.
- * @typedef {{ label: string, run: () => unknown }} Action
+ * @typedef {{ label: string, run: () => unknown, needsStaff?: boolean }} Action
  */
 
 /** Long enough to read a message and reach its Undo button. */
@@ -78,8 +79,12 @@ export const state = {
   /** The computers of the node's own station. */
   peers: /** @type {Peer[]} */ ([]),
   site: EMPTY_SITE,
+  /** The timetable that was read last, in which open menus look up their rule or special day. */
+  schedule: /** @type {Schedule | null} */ (null),
   /** The rooms that the user picked. */
   chosen: /** @type {Chosen | null} */ (recallJson('chosen')),
+  /** The choices for announcements. `target` is a room's id, `everywhere`, or empty for the node's station. */
+  announcing: /** @type {{ target: string, hasChime: boolean }} */ (recallJson('announcing') ?? { target: '', hasChime: false }),
   pending: /** @type {Change[]} */ ([]),
   uploads: /** @type {Upload[]} */ ([]),
   listening: /** @type {{ isRunning: boolean, lagMs: number } | null} */ (null),
@@ -107,6 +112,8 @@ export function subscribe(listener) {
 /** @param {Partial<typeof state>} changes */
 export function update(changes = {}) {
   Object.assign(state, changes);
+  // An edit can turn this phone into a guest's, before or after it is confirmed.
+  if (isGuest() && state.toast?.action?.needsStaff) state.toast = { text: state.toast.text };
   if (isDrawDue) return;
   isDrawDue = true;
   queueMicrotask(() => {

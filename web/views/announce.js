@@ -1,6 +1,6 @@
 // The card for making announcements, and the banner while one plays.
 
-import { announce, stopAnnouncements } from '../model/announcements.js';
+import { announce, chooseAnnouncing, chosenPlace, EVERYWHERE, stopAnnouncements } from '../model/announcements.js';
 import { expected } from '../model/commands.js';
 import { t } from '../model/language.js';
 import { roomsLabel, stationLabel } from '../model/stations.js';
@@ -27,26 +27,25 @@ export function announcementBanner() {
 }
 
 export function Announce() {
-  const [target, setTarget] = useState('');
-  const [hasChime, setChime] = useState(false);
+  const { target, hasChime } = state.announcing;
   const [outcome, setOutcome] = useState('Play a voice memo of up to one minute over the music.');
   const send = async (/** @type {File[]} */ [file]) => {
     setOutcome(`Sending ${file.name}…`);
-    const room = new URLSearchParams(target).getAll('room');
-    setOutcome(await announce(file, { room, everywhere: target === 'everywhere' ? '' : undefined, chime: hasChime ? '' : undefined }));
+    setOutcome(await announce(file));
   };
   const { stations, rooms } = state.site;
   return html`<section id="announce" class="card stack" aria-labelledby="announce-title">
     <div class="words"><h2 id="announce-title">Announce</h2><small id="announced" aria-live="polite">${outcome}</small></div>
     <div class="tools">
-      <select aria-label="Where to announce" value=${target} onChange=${withValue(setTarget)}>
+      <select aria-label="Where to announce" value=${target} onChange=${withValue(target => chooseAnnouncing({ target }))}>
         <option value="">In ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
-        <option value="everywhere">Everywhere</option>
-        ${rooms
-          .filter(room => room.online)
-          .map(room => html`<option key=${room.id} value="room=${encodeURIComponent(room.name)}">Only in ${room.name}</option>`)}
+        <option value=${EVERYWHERE}>Everywhere</option>
+        ${!chosenPlace() && html`<option value=${target}>Choose where…</option>`}
+        ${rooms.map(({ id, name, online }) => html`<option key=${id} value=${id}>Only in ${name}${online ? '' : ' (offline)'}</option>`)}
       </select>
-      <label class="pill plain"><input type="checkbox" checked=${hasChime} onChange=${() => setChime(!hasChime)} />Chime</label>
+      <label class="pill plain">
+        <input type="checkbox" checked=${hasChime} onChange=${() => chooseAnnouncing({ hasChime: !hasChime })} />Chime
+      </label>
     </div>
     <div class="tools">
       ${fileButton('Choose a recording', send, { id: 'voice', accept: 'audio/*,video/*,.m4a,.mp3,.wav,.ogg,.opus' })}

@@ -3,7 +3,7 @@
 /** @import { View } from '../vendor.js' */
 
 import { html, useState } from '../vendor.js';
-import { withValue } from './parts.js';
+import { fileButton, withValue, words } from './parts.js';
 
 /** The attributes of a text field that needs more than spaces. */
 export const NOT_BLANK = { required: true, pattern: '.*\\S.*' };
@@ -55,11 +55,13 @@ export const checkbox = (label, isOn, set, attributes) =>
   html`<label class="check"><input type="checkbox" checked=${isOn} onChange=${() => set(!isOn)} ...${attributes} />${label}</label>`;
 
 /**
+ * The form holds the file, and the input stays empty, so that the same file can be chosen again once it has been corrected.
  * @param {string} label
+ * @param {File | null} file
+ * @param {(file: File) => unknown} set
  * @param {string} accept
- * @param {(file: File | null) => unknown} set
  */
-export function fileField(label, accept, set) {
-  const onChange = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => set(event.currentTarget.files?.[0] ?? null);
-  return html`<label>${label}<input name="file" type="file" accept=${accept} required onChange=${onChange} /></label>`;
-}
+export const fileField = (label, file, set, accept) => html`<div class="beside">
+  ${words(label, file?.name ?? 'No file chosen')}
+  ${fileButton('Choose', ([file]) => set(file), { name: 'file', accept, required: !file, 'aria-label': `Choose: ${label}` })}
+</div>`;

@@ -15,7 +15,7 @@ use lanradio_wire::site::{Key, Value};
 
 calls! {
     /// A request about the whole site.
-    SiteCall { GetSite, ExportSite, EditSite, UndoChange, JoinSite, GetSaved, GetRole }
+    SiteCall { GetSite, ExportSite, EditSite, GetChanges, UndoChange, JoinSite, GetSaved, GetRole }
 }
 
 calls! {
@@ -80,6 +80,38 @@ impl EditSite {
             guard,
         }
     }
+}
+
+/// The changes that the site remembers.
+#[derive(Debug)]
+pub struct GetChanges;
+
+impl Request for GetChanges {
+    type Response = RecentChanges;
+    const PERMISSION: Permission = Permission::Control;
+    const SCOPE: Scope = Scope::Site;
+}
+
+/// The latest changes of rules, playlists, radios and settings.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct RecentChanges {
+    /// The changes, the latest first. Undos are not listed.
+    pub changes: Vec<RecentChange>,
+}
+
+/// One edit of saved things.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct RecentChange {
+    /// The id by which `POST /api/v1/site/undo` takes it back.
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub change: ChangeId,
+    /// What it did, as in "deleted the playlist Morning".
+    pub what: String,
+    /// If it has been undone: the id of the undo. Taking that back makes the change again.
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub undone_by: Option<ChangeId>,
 }
 
 /// Takes a change back, and responds once that is confirmed.

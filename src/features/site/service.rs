@@ -9,7 +9,7 @@ use super::edits::{Edits, NO_TICKET};
 use super::introduction::Introduction;
 use super::keeping::{Keeper, backup_name};
 use super::report::Report;
-use super::request::{EditSite, Joined, SiteCall, Undone};
+use super::request::{EditSite, Joined, RecentChange, RecentChanges, SiteCall, Undone};
 use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
@@ -115,6 +115,7 @@ impl SiteService {
             SiteCall::EditSite(Call { request, reply }) => {
                 self.handle_edit(request, reply, site, now);
             }
+            SiteCall::GetChanges(call) => call.respond(|_| Ok(recent_changes(site.document()))),
             SiteCall::UndoChange(Call { request, reply }) => {
                 if let Some(result) = self.edits.repeated(request.number) {
                     return reply.send(Ok(undone(result)));
@@ -305,6 +306,16 @@ fn check_against_timetable(request: &mut EditSite, site: &Site) -> Result<(), Re
         request.guard.check_side_effects(orphans)?;
     }
     Ok(())
+}
+
+fn recent_changes(document: &Document) -> RecentChanges {
+    let changes = Change::recent(document).map(|(id, change, undone_by)| RecentChange {
+        change: id,
+        what: change.what,
+        undone_by,
+    });
+    let changes = changes.collect();
+    RecentChanges { changes }
 }
 
 fn undone((undone, confirmation): (String, Confirmation)) -> Undone {

@@ -124,6 +124,7 @@ const FILES: &[(&str, &str)] = files![
     "views/search-results.js",
     "views/settings/backup.js",
     "views/settings/card.js",
+    "views/settings/changes.js",
     "views/settings/left-out.js",
     "views/settings/music.js",
     "views/settings/room.js",

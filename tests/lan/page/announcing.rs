@@ -24,6 +24,8 @@ fn a_recording_from_the_page_is_heard_over_the_music() {
     studio.tone("long.wav", 59_000, 2_500.0);
     let only_room = phone.wait("$('#announce option:last-child').value");
     phone.set("#announce select", only_room.as_str().unwrap());
+    phone.tap("Library");
+    phone.tap("Rooms");
     phone.enter("#voice", studio.path("long.wav").to_str().unwrap());
     phone.wait("$('#announced').textContent.includes('Sent long.wav. It will play in')");
     room.await_tone(2_500.0, true);

@@ -164,6 +164,12 @@ fn guests_get_uploads_only_by_a_second_switch_and_a_link_keeps_the_password() {
     guest.wait("$('.invitation') && $('#here') && !$('#files')");
     owner.tap("Guests can upload songs");
     guest.wait("$('#files')");
+    for is_on in [false, true] {
+        owner.tap("Guests can wish for songs");
+        owner.settle();
+        owner.wait(&format!("$('[role=switch]').checked === {is_on}"));
+    }
+    owner.wait("$$('[role=switch]')[1].checked");
 
     // The link leads to the IP address, for which the browser has stored nothing.
     owner.wait(&format!("!$('main').innerHTML.includes({password:?})"));

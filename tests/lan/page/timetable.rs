@@ -183,6 +183,9 @@ fn sheet_is_previewed_and_replacing_all_rules_is_confirmed() {
     let start = |replace| {
         phone.tap("More for the timetable");
         phone.tap("Import rules from a spreadsheet");
+        // The same file is chosen again once it has been corrected.
+        choose_file(&studio, &phone, "short.csv", "time\n25:61\n");
+        phone.wait("$('dialog [role=alert]')");
         choose_file(
             &studio,
             &phone,
@@ -214,6 +217,17 @@ fn sheet_is_previewed_and_replacing_all_rules_is_confirmed() {
         phone.wait("!$('dialog[open]')");
         phone.shows("#rules b", left);
     }
+
+    // The import can be taken back once its message has gone, and so can the undo.
+    phone.tap("Settings");
+    phone.tap("Recent changes");
+    phone.tap("Undo: Replaced rules with imported ones");
+    phone.wait("$('.toast').textContent.startsWith('Undid the change that replaced rules')");
+    assert_eq!(schedule(&studio)["rules"].as_array().unwrap().len(), 2);
+    phone.click("button.setting");
+    phone.tap("Redo");
+    phone.wait("$('.toast').textContent.startsWith('Redid the change that replaced rules')");
+    assert_eq!(schedule(&studio)["rules"].as_array().unwrap().len(), 1);
 }
 
 #[test]

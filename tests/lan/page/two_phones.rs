@@ -233,15 +233,27 @@ fn rule_day_zone_or_radio_that_another_phone_has_changed_is_shown_before_it_is_r
     cafe.phones[1].save();
     cafe.stores(("radios", "/radios/0/address"), "http://one.invalid/");
 
-    // A menu that was opened before a change removes nothing.
+    // A menu that was opened before a change follows it.
     let [first, second] = &cafe.phones;
     cafe.both("timetable/rules", &["Mail"]);
     first.tap("Disable");
     first.wait("$('#rules .struck')");
-    second.tap("Remove");
-    second.wait("$('.toast').textContent.startsWith('Somebody else has just disabled')");
-    undo(first);
+    second.tap("Enable");
     cafe.stores(("schedule", "/rules/0/enabled"), "true");
+
+    // A special day that one phone extends while the other renames it stays one.
+    cafe.both("timetable/days", &["Book fair", "Edit"]);
+    first.set("[name=to]", "2099-03-04");
+    second.set("[name=label]", "Snow");
+    first.save();
+    second.tap("Save");
+    second.wait("$('dialog [role=alert]').textContent.includes('4 Mar 2099')");
+    second.save();
+    first.shows("#special-days b", &["Snow"]);
+    cafe.stores(
+        ("schedule", "/special_days/0/days"),
+        "2099-03-02..2099-03-04",
+    );
 }
 
 #[test]

@@ -10,7 +10,7 @@ import { confirmChange, press, sendEdit, submit } from '../edits.js';
 import { download, upload } from '../files.js';
 import { call, fetchOnce, Refusal } from '../node.js';
 import { get, post, postFile, withId } from '../requests.js';
-import { notify } from '../store.js';
+import { notify, update } from '../store.js';
 import { warningsOf } from '../text.js';
 import { dayName, deviceZone } from './dates.js';
 import { daysInWords } from './when.js';
@@ -32,7 +32,9 @@ const shownWarnings = new Set();
 export async function readSchedule(range = {}) {
   const json = await call(get('schedule', range));
   const byId = new Map(json.rules.map(rule => [rule.id, rule]));
-  return { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
+  const schedule = { ...json, aheadMs: json.clock.unix_ms - Date.now(), byId, words: wordsFor(json.rules) };
+  update({ schedule });
+  return schedule;
 }
 
 /** @param {Schedule} schedule */
@@ -130,8 +132,8 @@ export async function saveDays(day, revision) {
 }
 
 /** @type {(special: SpecialDay, revision: number) => Promise<boolean>} */
-export const removeDays = ({ days, label }, revision) =>
-  press(post('schedule/remove-day', { days: [days] }), `Removed ${label || daysInWords(days)}`, revision);
+export const removeDays = ({ id, days, label }, revision) =>
+  press(post('schedule/remove-day', { days: id }), `Removed ${label || daysInWords(days)}`, revision);
 
 /** @type {(zone: string, revision: number) => Promise<boolean>} */
 export const setZone = (zone, revision) => submit(post('schedule/zone', { zone }), `The time zone is ${zone}`, revision);

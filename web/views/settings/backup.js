@@ -33,7 +33,7 @@ function RestoreForm() {
     return confirmChange('Restored the backup', response);
   };
   return html`<${Form} verb="Restore" submit=${submit}>
-    ${fileField('Backup file', '.json,application/json', setFile)}
+    ${fileField('Backup file', file, setFile, '.json,application/json')}
     <small>
       The settings in the backup replace the current ones. Rooms, playlists, radios and rules that it does not have stay as they are. A new
       computer gets the settings of the room with the same name, except for the sound device.

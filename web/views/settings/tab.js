@@ -1,4 +1,4 @@
-// The Settings tab: the building, its guests, its rooms, the network, the page's addresses and backups.
+// The Settings tab: the building, its guests, its rooms, the network, the page's addresses, recent changes and backups.
 
 /** @import { Room, Site } from '../../model/types.js' */
 
@@ -13,13 +13,14 @@ import { html } from '../../vendor.js';
 import { pageLink } from '../share.js';
 import { backupGroup } from './backup.js';
 import { GuestCard } from './card.js';
+import { Changes } from './changes.js';
 import { LeftOut } from './left-out.js';
 import { Music } from './music.js';
 import { RoomSettings } from './room.js';
 import { ask, group, setting, toggle } from './rows.js';
 
 /** The views below the tab, by the second part of their address. @type {Record<string, () => unknown>} */
-const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard, 'left-out': LeftOut };
+const VIEWS = { rooms: RoomSettings, music: Music, card: GuestCard, 'left-out': LeftOut, changes: Changes };
 
 /** @param {Site} site */
 function building({ name, max_volume_percent: limit, crossfade_ms: overlap }) {
@@ -82,7 +83,7 @@ function guests({ key: hasKey, guests: isOn, guest_uploads: mayUpload, wish_limi
       save: (text, revision) => setWishLimit(Number(text), revision),
     });
   return group('Guests', [
-    toggle('Guests can wish for songs', others, isOn, on => setGuests(on, false)),
+    toggle('Guests can wish for songs', others, isOn, on => setGuests(on, mayUpload)),
     isOn && [
       toggle('Guests can upload songs', 'Their files play unchecked, and do not stay in the library', mayUpload, uploads =>
         setGuests(true, uploads),
@@ -125,6 +126,7 @@ function Overview() {
     ${site.rooms.length > 0 && group('Rooms', site.rooms.map(roomRow))}
     ${network(site)}
     ${addresses()}
+    ${group('Undo', setting('Recent changes', 'Take back a change of a rule, playlist, radio or setting', linkTo('settings', 'changes')))}
     ${backupGroup()}`;
 }
 

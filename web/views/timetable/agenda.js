@@ -124,7 +124,7 @@ function eventList(schedule, day, blocks) {
         time: timeOf(block.at),
         title: titleOf(rule, block) + (block.times ? `, ${count(block.times, 'time')}` : ''),
         details: [statusOf(schedule, block), detailsOf(rule, block.until && `until ${timeOf(block.until)}`)],
-        open: () => openRuleMenu(schedule, rule),
+        open: () => openRuleMenu(rule.id),
         class: isOver(schedule, block) ? 'over' : '',
       })
     );
@@ -205,7 +205,7 @@ const openDayMenu = (schedule, day) =>
     item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `Silence this day’s ${schedule.words.one}s`, () =>
       silence(schedule, day.date, !day.silent),
     ),
-    item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
+    item('calendar', 'Change the kind of day', () => openDay(state.schedule ?? schedule, day.date)),
   ]);
 
 /** @param {{ schedule: Schedule, day: Day }} props */

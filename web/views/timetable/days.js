@@ -2,7 +2,7 @@
 
 /** @import { Schedule, SpecialDay } from '../../model/timetable/types.js' */
 
-import { isStaff } from '../../model/store.js';
+import { isStaff, state } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
 import { dayName, deviceDate, fullDate } from '../../model/timetable/dates.js';
 import { dayTypesOf, readSchedule, removeDays, saveDays, silence } from '../../model/timetable/schedule.js';
@@ -10,7 +10,7 @@ import { daysInWords, formatDates, parseDates, parseWeekdays, typeName } from '.
 import { html, useState } from '../../vendor.js';
 import { input, select, useFields } from '../fields.js';
 import { button, empty } from '../parts.js';
-import { Form, item, openSheet } from '../sheet.js';
+import { Form, item, openSheet, openSheetOf } from '../sheet.js';
 import { chip, chipGroup, dateRange, NEW_TYPE, weekdayChips } from './fields.js';
 import { openCalendarImport } from './imports.js';
 import { entry, LongList } from './rules.js';
@@ -31,9 +31,13 @@ function effectOf(schedule, type) {
     : 'The normal rules do not apply, and this kind of day has none of its own.';
 }
 
+/** @param {string} days */
+const whenInWords = days => (parseDates(days) ? daysInWords(days) : `Every ${daysInWords(days)}`);
+
 /** @param {{ schedule: Schedule, days: string, special?: SpecialDay }} props */
-function DayForm({ schedule, days, special: opened }) {
+function DayForm({ schedule, days: proposed, special: opened }) {
   const [special, setSpecial] = useState(opened);
+  const days = special?.days ?? proposed;
   const [isGone, setGone] = useState(false);
   const [draft, set] = useFields({
     isWeekly: !parseDates(days),
@@ -50,15 +54,15 @@ function DayForm({ schedule, days, special: opened }) {
     if (isWeekly && !weekdays.length) throw new Error('Choose at least one weekday.');
     const edited = { type: type === NEW_TYPE ? newType.trim() : type, label: label.trim() };
     return saveDays(
-      { days: isWeekly ? weekdays : [formatDates(draft)], ...edited, instead_of: isGone ? undefined : special?.days },
+      { days: isWeekly ? weekdays : [formatDates(draft)], ...edited, instead_of: isGone ? undefined : special?.id },
       revision,
     );
   };
   const reload = async () => {
-    const present = (await readSchedule({ days: 1 })).special_days.find(other => other.days === days);
+    const present = (await readSchedule({ days: 1 })).special_days.find(({ id }) => id === special?.id);
     if (present) setSpecial(present);
     setGone(!present);
-    return present ? dotted(present.label, typeName(present.type)) : null;
+    return present ? dotted(present.label, whenInWords(present.days), typeName(present.type)) : null;
   };
   return html`<${Form} class="long" verb="Save" submit=${submit} revision=${opened && schedule.revision} reload=${reload}>
     ${chipGroup(
@@ -98,23 +102,33 @@ export function openDay(schedule, days) {
 const openNewDay = schedule =>
   openSheet('New special day', '', () => html`<${DayForm} schedule=${schedule} days=${schedule.today ?? deviceDate()} />`);
 
+/** @param {SpecialDay} special */
+const describe = ({ days, type, label }) => ({
+  title: label || typeName(type),
+  details: dotted(whenInWords(days), label && typeName(type)),
+});
+
+/** @param {string} id */
+const openMenu = id =>
+  openSheetOf(
+    () => state.schedule?.special_days.find(special => special.id === id),
+    special => ({ ...describe(special), content: state.schedule && menuItems(state.schedule, special) }),
+  );
+
+/**
+ * @param {Schedule} schedule
+ * @param {SpecialDay} special
+ */
+const menuItems = (schedule, special) => [
+  item('edit', 'Edit', () => openDay(schedule, special.days)),
+  item('remove', 'Remove', () => removeDays(special, schedule.revision)),
+];
+
 /** @param {{ schedule: Schedule }} props */
 export function SpecialDays({ schedule }) {
   const today = schedule.today ?? '';
   const isPast = (/** @type {SpecialDay} */ { days }) => Boolean(parseDates(days)) && days.slice(-10) < today;
-  const row = (/** @type {SpecialDay} */ special) => {
-    const { days, type, label } = special;
-    const [title, details] = [
-      label || typeName(type),
-      dotted(parseDates(days) ? daysInWords(days) : `Every ${daysInWords(days)}`, label && typeName(type)),
-    ];
-    const open = () =>
-      openSheet(title, details, () => [
-        item('edit', 'Edit', () => openDay(schedule, days)),
-        item('remove', 'Remove', () => removeDays(special, schedule.revision)),
-      ]);
-    return entry({ key: days, title, details, open });
-  };
+  const row = (/** @type {SpecialDay} */ special) => entry({ key: special.id, ...describe(special), open: () => openMenu(special.id) });
   const silentRow = (/** @type {string} */ date) =>
     entry({
       key: date,

@@ -38,7 +38,7 @@ export const weekdayChips = (chosen, set) =>
     WEEKDAYS.map(day =>
       chip(capital(day), chosen.includes(day), () => set(WEEKDAYS.filter(other => chosen.includes(other) !== (other === day)))),
     ),
-    'even',
+    'even weekdays',
   );
 
 /**

@@ -135,7 +135,7 @@ function SheetForm({ schedule }) {
   };
   const { preview, status, isRefused, reload } = usePreview(file, [days, announce, replace], async file => previewRules(sheetOf(file)));
   return html`<${Form} class="long" verb="Import" submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importRules(sheetOf(file), revision))}>
-    ${fileField('Spreadsheet (.xlsx or CSV)', SHEET_FILES, file => set({ file, ignoresUnknown: false }))}
+    ${fileField('Spreadsheet (.xlsx or CSV)', file, file => set({ file, ignoresUnknown: false }), SHEET_FILES)}
     ${unknownColumns(preview?.unknown_columns ?? [], ignoresUnknown, ignoresUnknown => set({ ignoresUnknown }))}
     <small>A column of times is enough. Rows that name no days or no sound get these:</small>
     ${weekdayChips(weekdays, weekdays => set({ weekdays }))}
@@ -247,7 +247,7 @@ function CalendarForm({ schedule }) {
   };
   return html`<${Form} class="long" verb="Import"
     submit=${(/** @type {number} */ revision) => (isRefused ? reload() : file && importCalendar(calendarOf(file), revision))}>
-    ${fileField('Calendar file (ICS)', '.ics,text/calendar', file => set({ file, ...UNCHOSEN }))}
+    ${fileField('Calendar file (ICS)', file, file => set({ file, ...UNCHOSEN }), '.ics,text/calendar')}
     ${select(
       'Unless you choose otherwise, its events become',
       type || lastType,

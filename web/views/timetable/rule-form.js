@@ -28,6 +28,7 @@ import { MusicField } from './music.js';
 
 /** @type {Kind[]} */
 const KINDS = ['play', 'volume', 'announce'];
+const MAX_VOLUME = 200;
 const RAMPS = [['', 'As usual'], ['30s', '30 seconds'], ['1m', '1 minute'], ...[2, 5, 10, 30].map(n => [`${n}m`, `${n} minutes`])];
 /** Choices in lists that are not names. No name has a control character. */
 const [DATES, NO_STATION] = ['\tdates', '\tnone'];
@@ -256,7 +257,7 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
         name: 'volume',
         type: 'number',
         min: 0,
-        max: Math.max(100, initial.volume ?? 0),
+        max: MAX_VOLUME,
         required: true,
       })
     }
@@ -267,7 +268,7 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
         name: 'music-volume',
         type: 'number',
         min: 0,
-        max: Math.max(100, initial.volume ?? 0),
+        max: MAX_VOLUME,
       })
     }
     ${kind !== 'announce' && select(kind === 'play' ? 'Fade in' : 'Fade', draft.ramp, ramp => set({ ramp }), 'ramp', RAMPS)}
@@ -275,7 +276,7 @@ function RuleForm({ schedule, initial, save, revision, reload }) {
       name: 'label',
       placeholder: kind === 'announce' ? schedule.words.ruleExample : '',
     })}
-    ${text === null && button(null, 'Type the days and times instead', () => set({ text: whenOf(draft) }), { class: 'plain' })}
+    ${text === null && button(null, 'Type the days and times', () => set({ text: whenOf(draft) }), { class: 'plain' })}
   <//>`;
 }
 

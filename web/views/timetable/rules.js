@@ -4,13 +4,13 @@
 /** @import { Rule, Schedule } from '../../model/timetable/types.js' */
 
 import { stationName } from '../../model/stations.js';
-import { isStaff } from '../../model/store.js';
+import { isStaff, state } from '../../model/store.js';
 import { count, dotted } from '../../model/text.js';
 import { ALL_SONGS, nameOf, removeRule, toggleRule, tryRule } from '../../model/timetable/schedule.js';
 import { byKindOfDay, whenInWords } from '../../model/timetable/when.js';
 import { html, useState } from '../../vendor.js';
 import { empty, More, withValue, words } from '../parts.js';
-import { item, openSheet } from '../sheet.js';
+import { item, openSheetOf } from '../sheet.js';
 import { openNewRule, openRule, roomName } from './rule-form.js';
 
 const PAGE = 60;
@@ -44,19 +44,24 @@ function summaryOf(rule) {
   return dotted(!rule.enabled && 'Disabled', `${start} ${rest}`.trim(), days, detailsOf(rule));
 }
 
+/** @param {string} id */
+export const openRuleMenu = id =>
+  openSheetOf(
+    () => state.schedule?.byId.get(id),
+    rule => ({ title: nameOf(rule), details: summaryOf(rule), content: state.schedule && ruleItems(state.schedule, rule) }),
+  );
+
 /**
  * @param {Schedule} schedule
  * @param {Rule} rule
  */
-export function openRuleMenu(schedule, rule) {
-  openSheet(nameOf(rule), summaryOf(rule), () => [
-    item('edit', 'Edit', () => openRule(schedule, rule, present => dotted(present.label, summaryOf(present)))),
-    item('add', 'Copy to another time', () => openNewRule(schedule, rule)),
-    item('play', rule.announce === null ? 'Try it now' : schedule.words.playNow, () => tryRule(rule)),
-    item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule, schedule.revision)),
-    item('remove', 'Remove', () => removeRule(rule, schedule.revision)),
-  ]);
-}
+const ruleItems = (schedule, rule) => [
+  item('edit', 'Edit', () => openRule(schedule, rule, present => dotted(present.label, summaryOf(present)))),
+  item('add', 'Copy to another time', () => openNewRule(schedule, rule)),
+  item('play', rule.announce === null ? 'Try it now' : schedule.words.playNow, () => tryRule(rule)),
+  item('off', rule.enabled ? 'Disable' : 'Enable', () => toggleRule(rule, schedule.revision)),
+  item('remove', 'Remove', () => removeRule(rule, schedule.revision)),
+];
 
 /**
  * A row that starts with a time. Only staff can open it.
@@ -100,7 +105,7 @@ export function Rules({ schedule }) {
   };
   const rules = wanted.length ? schedule.rules.filter(matches) : schedule.rules;
   const row = (/** @type {Rule} */ rule) =>
-    entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(schedule, rule), class: rule.enabled ? '' : 'struck' });
+    entry({ key: rule.id, ...describe(rule), open: () => openRuleMenu(rule.id), class: rule.enabled ? '' : 'struck' });
   if (!schedule.rules.length) return noRules();
   const groups = byKindOfDay(rules);
   return html`${

@@ -37,6 +37,12 @@ impl Guests {
             wish_limit: as_wish_limit(setting(WISH_LIMIT)).unwrap_or(DEFAULT_WISH_LIMIT),
         }
     }
+
+    /// Whether guests may upload songs, or could when they were last on. It is false for a site that has never had guests.
+    pub fn has_allowed_uploads(document: &Document) -> bool {
+        let has_had_guests = document.get(SETTINGS, SITE, GUESTS).is_some();
+        has_had_guests && Guests::of(document).may_upload
+    }
 }
 
 impl GuestMode {

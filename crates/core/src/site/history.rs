@@ -54,16 +54,27 @@ impl Change {
             let change = Change::read(document, id).ok_or(Refusal::NoSuchChange)?;
             return Ok((id, change));
         }
-        let mut undone = BTreeSet::new();
-        for (id, change) in latest_first(document) {
-            match change.undoes {
-                _ if undone.contains(&id) => {}
-                Some(target) => _ = undone.insert(target),
-                None if change.reversal(document).is_ok() => return Ok((id, change)),
-                None => {}
+        Change::recent(document)
+            .find(|(_, change, undo)| undo.is_none() && change.reversal(document).is_ok())
+            .map(|(id, change, _)| (id, change))
+            .ok_or(Refusal::NothingToUndo)
+    }
+
+    /// The changes that are no undos, the latest first. Each has its id, and that of its undo while it stays undone.
+    pub fn recent(
+        document: &Document,
+    ) -> impl Iterator<Item = (ChangeId, Change, Option<ChangeId>)> {
+        let mut undos = BTreeMap::new();
+        latest_first(document).filter_map(move |(id, change)| {
+            let undo = undos.get(&id).copied();
+            let Some(target) = change.undoes else {
+                return Some((id, change, undo));
+            };
+            if undo.is_none() {
+                undos.entry(target).or_insert(id);
             }
-        }
-        Err(Refusal::NothingToUndo)
+            None
+        })
     }
 
     /// The id of the change that the command with this number has made, at any node. An entry that has been deleted stands for none.

@@ -57,7 +57,7 @@ pub struct Report {
     pub radios: Vec<Radio>,
     /// Whether clients that are not staff are limited to searching and wishing.
     pub guests: bool,
-    /// Whether guests may also upload songs.
+    /// Whether guests may also upload songs. While there are no guests, it keeps its last value, which is false at first.
     pub guest_uploads: bool,
     /// How many wishes of one guest can wait in a queue.
     pub wish_limit: u16,
@@ -280,7 +280,7 @@ impl Report {
             playlists: playlists.collect(),
             radios: radios.collect(),
             guests: guests.is_on,
-            guest_uploads: guests.may_upload,
+            guest_uploads: site::Guests::has_allowed_uploads(site.document()),
             wish_limit: guests.wish_limit,
             guest_networks: Vec::from_iter(site.guest_networks().iter().map(ToString::to_string)),
             unicast: site.is_unicast(),

@@ -19,7 +19,7 @@ use crate::api::http::response::{HttpResult, json};
 use crate::api::request::Done;
 use crate::api::role::GetRole;
 use crate::features::site::report::Report;
-use crate::features::site::request::{EditSite, GetSite};
+use crate::features::site::request::{EditSite, GetChanges, GetSite, RecentChanges};
 use crate::reporting::monitor::problem::Problem;
 use devices::DEVICES;
 use lanradio_core::site::Edit;
@@ -30,6 +30,9 @@ pub(crate) const SITE: Endpoint<(), Report> =
 /// What is wrong in the site.
 const PROBLEMS: Endpoint<(), Problems> =
     Endpoint::new(Form::Get, "/api/v1/problems", Timeout::Ordinary);
+/// The changes that can be taken back.
+const CHANGES: Endpoint<(), RecentChanges> =
+    Endpoint::new(Form::Get, "/api/v1/site/changes", Timeout::Ordinary);
 
 /// The response of [`PROBLEMS`].
 #[derive(Debug, Serialize)]
@@ -53,6 +56,7 @@ pub(crate) fn routes() -> Router {
     .route("/api/v1/me", get(me))
     .route(&SITE.path, get(show))
     .route(&PROBLEMS.path, get(problems))
+    .route(&CHANGES.path, get(changes))
     .route(&DEVICES.path, get(devices::list))
 }
 
@@ -63,6 +67,11 @@ pub(crate) fn describe(api: &mut Description) {
         .json::<crate::api::role::Me>();
     api.endpoint(&SITE, "The rooms and stations");
     api.endpoint(&PROBLEMS, "What is wrong in the site");
+    api.endpoint(
+        &CHANGES,
+        "The latest changes, each of which can be taken back",
+    )
+    .request::<GetChanges>();
     api.endpoint(&DEVICES, "The sound devices of a speaker's computer")
         .request::<crate::features::site::request::GetDevices>();
     api.commands([rooms::table(), options::table(), history::table()].concat());
@@ -83,6 +92,11 @@ async fn show(client: RouteClient) -> HttpResult {
 async fn problems(client: RouteClient) -> HttpResult {
     let problems = client.call(GetSite).await?.problems;
     Ok(json(&Problems { problems }))
+}
+
+/// `GET /api/v1/site/changes`.
+async fn changes(client: RouteClient) -> HttpResult {
+    client.call_for_json(GetChanges).await
 }
 
 /// Translates a station's name in a request, in which `-` means the unnamed one.

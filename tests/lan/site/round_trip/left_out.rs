@@ -98,6 +98,7 @@ pub(super) const RESPONSES: List = &[
         "schedule/sounds/{id}",
         "only nodes may ask, and the files are compared on the disks",
     ),
+    ("site/changes", "a backup is no way back to earlier states"),
     ("events", "it never ends, and repeats the other responses"),
     (
         "songs/{id}/cover stations/{station}/songs/{id}/cover /tracks/{id}.opus",

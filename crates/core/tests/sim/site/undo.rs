@@ -67,6 +67,24 @@ fn named_change_is_undone_beside_another_unless_the_same_thing_has_changed() {
 }
 
 #[test]
+fn recent_changes_name_the_undo_that_holds_and_leave_out_the_undos() {
+    let mut world = World::of(&["bar", "hall"]);
+    let recent = |world: &World| {
+        let changes = Change::recent(world.site(1).document());
+        Vec::from_iter(changes.map(|(id, _, undo)| (id, undo)))
+    };
+    let limit = change(&mut world, 0, Edit::MaxVolume(Some(60)));
+    let name = change(&mut world, 1, Edit::SiteName(Some("Nord".into())));
+    for _ in 0..2 {
+        assert_eq!(recent(&world), [(name, None), (limit, None)]);
+        let undo = change(&mut world, 1, Edit::Undo(limit));
+        assert_eq!(recent(&world), [(name, None), (limit, Some(undo))]);
+        change(&mut world, 1, Edit::Undo(undo));
+        assert_eq!(world.site(1).view().max_volume, Some(60));
+    }
+}
+
+#[test]
 fn removed_room_comes_back_with_its_settings() {
     let mut world = World::of(&["bar", "hall"]);
     world.edit(0, Edit::Set("hall".into(), &DELAY, Value::Number(9)));
