@@ -14,6 +14,7 @@ export const texts = {
   In: 'In',
   Main: 'Hauptsender',
   '{name} (no room)': '{name} (kein Raum)',
+  '{name} (asleep)': '{name} (im Ruhezustand)',
   '{count} more': '{count} weitere',
   'Choose the rooms to show and to add music to.': 'Wähle die Räume, für die du Musik sehen und wünschen möchtest.',
   Back: 'Zurück',
@@ -28,6 +29,8 @@ export const texts = {
   'Staff sign-in': 'Anmeldung fürs Personal',
   'Enter the password': 'Passwort eingeben',
   'Only staff have the password.': 'Nur das Personal hat das Passwort.',
+  'Wishes are off. This page opens when the staff turn them on.':
+    'Wünsche sind ausgeschaltet. Diese Seite öffnet sich, sobald das Personal sie einschaltet.',
   Password: 'Passwort',
   Open: 'Öffnen',
   'Continue without it': 'Ohne Passwort fortfahren',

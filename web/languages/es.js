@@ -14,6 +14,7 @@ export const texts = {
   In: 'En',
   Main: 'Principal',
   '{name} (no room)': '{name} (sin sala)',
+  '{name} (asleep)': '{name} (en reposo)',
   '{count} more': '{count} más',
   'Choose the rooms to show and to add music to.': 'Elige las salas que quieres ver y donde pedir música.',
   Back: 'Atrás',
@@ -28,6 +29,8 @@ export const texts = {
   'Staff sign-in': 'Acceso del personal',
   'Enter the password': 'Escribe la contraseña',
   'Only staff have the password.': 'Solo el personal tiene la contraseña.',
+  'Wishes are off. This page opens when the staff turn them on.':
+    'Las peticiones están desactivadas. Esta página se abrirá cuando el personal las active.',
   Password: 'Contraseña',
   Open: 'Abrir',
   'Continue without it': 'Continuar sin contraseña',

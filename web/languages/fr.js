@@ -14,6 +14,7 @@ export const texts = {
   In: 'Dans',
   Main: 'Principale',
   '{name} (no room)': '{name} (aucune salle)',
+  '{name} (asleep)': '{name} (en veille)',
   '{count} more': '{count} autres',
   'Choose the rooms to show and to add music to.': 'Choisissez les salles à afficher et où ajouter de la musique.',
   Back: 'Retour',
@@ -28,6 +29,8 @@ export const texts = {
   'Staff sign-in': 'Accès du personnel',
   'Enter the password': 'Saisissez le mot de passe',
   'Only staff have the password.': 'Seul le personnel a le mot de passe.',
+  'Wishes are off. This page opens when the staff turn them on.':
+    'Les demandes sont désactivées. Cette page s’ouvrira quand le personnel les activera.',
   Password: 'Mot de passe',
   Open: 'Ouvrir',
   'Continue without it': 'Continuer sans mot de passe',

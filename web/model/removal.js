@@ -1,11 +1,11 @@
-// Removal of a dead computer's speaker, and of music folders that are away.
+// Removal of music folders that are away. No Undo brings them back, so it is never part of another change.
 //
 // The page must never remove more folders than it has shown.
 
-/** @import { Source, Speaker } from './types.js' */
+/** @import { Source } from './types.js' */
 
 import { call, fetchOnce, nodeOrigin, Refusal } from './node.js';
-import { get, post, withId } from './requests.js';
+import { get, post } from './requests.js';
 
 /**
  * What the library would lose.
@@ -42,15 +42,4 @@ export async function forgetFolders(computer, shown) {
   } catch (error) {
     throw error instanceof Refusal ? error : new Error('The connection was lost. Try again.');
   }
-}
-
-/**
- * Removes an offline speaker with the folders of its computer. Resolves to the node's response.
- * @param {Speaker} speaker
- * @param {string} computer
- * @param {Loss} shown
- */
-export async function removeComputer({ id }, computer, shown) {
-  await forgetFolders(computer, shown);
-  return call(withId(post('site/remove', { room: id })));
 }

@@ -2,10 +2,10 @@
 
 /** @import { Room, Site, Station } from './types.js' */
 
-import { command } from './commands.js';
+import { command, expected } from './commands.js';
 import { call } from './node.js';
 import { get, post } from './requests.js';
-import { isOn, roomsLabel, roomsOn, stationName } from './stations.js';
+import { findStation, isOn, roomsLabel, roomsOn, stationName } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
 
@@ -18,6 +18,13 @@ import { withNote } from './text.js';
 
 /** The volume for a room that was at 0 %: it can be heard, and startles nobody. */
 const AUDIBLE_PERCENT = 50;
+
+/**
+ * The room that has this speaker or its successor, as it is now.
+ * @param {string} id
+ */
+export const roomOf = id =>
+  expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === id || speaker.replaces.includes(id)));
 
 /** @param {Room} room */
 export const offlineSpeakers = room => room.speakers.filter(speaker => speaker.resident && !speaker.online);
@@ -76,13 +83,20 @@ export const mayGoBack = () => Boolean(state.site.timetable?.rules);
 
 /**
  * A sentence that names the rooms whose temporary move lasts after all, because they have left no opening hours. Empty if there are none.
+ * It leaves out a room that has joined others, the main station or opening hours, since nobody expects it to leave those again.
  * @param {Room[]} moved As they were before the move.
  */
 export async function lastingNote(moved) {
   if (!mayGoBack() || !moved.length) return '';
   const site = await call(get('site')).catch(() => null);
+  if (!site) return '';
+  const isMoved = (/** @type {Room} */ room) => moved.some(({ id }) => id === room.id);
+  const isApart = (/** @type {Room} */ { off, station }) =>
+    off || (station !== null && !findStation(station)?.hours && roomsOn(station, site).every(isMoved));
   // A room that was away already keeps its home, or has just returned there.
-  const staying = moved.filter(({ id, temporary }) => !temporary && site?.rooms.some(room => room.id === id && !room.temporary));
+  const staying = moved.filter(
+    ({ id, temporary }) => !temporary && site.rooms.some(room => room.id === id && !room.temporary && isApart(room)),
+  );
   return staying.length ? `${roomsLabel(staying)} will not go back automatically.` : '';
 }
 
@@ -106,7 +120,7 @@ export async function keepRoom(room) {
 }
 
 /** @param {Room[]} rooms */
-const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(speaker => speaker.max_volume_percent));
+export const limitOf = rooms => Math.max(...rooms.flatMap(room => room.speakers).map(speaker => speaker.max_volume_percent));
 
 /**
  * @param {Room} room

@@ -10,6 +10,7 @@ import { expected } from './commands.js';
 import { call } from './node.js';
 import { problemsOfRoom, problemsOfStation } from './problems.js';
 import { get } from './requests.js';
+import { limitOf } from './rooms.js';
 import { roomsLabel, roomsOn, toStation } from './stations.js';
 import { notify, state } from './store.js';
 import { withNote } from './text.js';
@@ -109,5 +110,6 @@ function silenceOf(room) {
   if (problem) return problem.text;
   if (!room.online) return `${room.name} is offline.`;
   if (room.asleep) return `${room.name} is asleep.`;
+  if (limitOf([room]) === 0) return `The volume limit of ${room.name} is 0 %.`;
   return room.muted || room.volume_percent === 0 ? `${room.name} is muted.` : '';
 }

@@ -3,14 +3,16 @@
 /** @import { View } from '../vendor.js' */
 /** @import { Room } from '../model/types.js' */
 
-import { reload } from '../model/node.js';
+import { findNode, isVisiting, reload } from '../model/node.js';
 import { update } from '../model/store.js';
 import { html, useEffect } from '../vendor.js';
 import { button } from './parts.js';
 
 /** A browser does not try a failed import again, and the node may have another release by now. */
-const Failure = () => html`<p class="hint" role="alert">This tab could not be loaded.</p>
-  ${button(null, 'Reload the page', reload, { class: 'more' })}`;
+function Failure() {
+  const text = isVisiting() ? 'This tab opens once the page has moved to another computer.' : 'This tab could not be loaded.';
+  return html`<p class="hint" role="alert">${text}</p>${button(null, isVisiting() ? 'Move it now' : 'Reload the page', reload, { class: 'more' })}`;
+}
 
 /** @param {() => Promise<{ Tab: () => View }>} importModule */
 function lazyTab(importModule) {
@@ -19,7 +21,7 @@ function lazyTab(importModule) {
   const load = async () => {
     Tab = await importModule().then(
       module => module.Tab,
-      () => Failure,
+      () => findNode().then(() => Failure),
     );
     update();
   };

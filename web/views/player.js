@@ -21,7 +21,7 @@ import {
 } from '../model/queue.js';
 import { volumeOfStation } from '../model/rooms.js';
 import { linkTo } from '../model/route.js';
-import { shownStation, stationLabel } from '../model/stations.js';
+import { roomsLabel, roomsOn, shownStation, stationLabel } from '../model/stations.js';
 import { EMPTY_QUEUE, isGuest, isStaff, state } from '../model/store.js';
 import { dotted, duration, siteTime, titleOf } from '../model/text.js';
 import { html, useEffect, useRef, useState } from '../vendor.js';
@@ -46,9 +46,20 @@ function describe(queue, coverSize) {
     song,
     title,
     details,
-    rooms: station && stationLabel(station.name, expected('site')),
+    rooms: station && whereText(station.name),
     art: cover(song?.duration_ms ? 'song' : 'radio', song ? (song.album ?? title) : '', coverOf(song), coverSize),
   };
+}
+
+/**
+ * The rooms in which a station can be heard. Sleeping rooms are named only if there are no others.
+ * @param {string | null} station
+ */
+function whereText(station) {
+  const site = expected('site');
+  const rooms = roomsOn(station, site);
+  if (!rooms.length) return stationLabel(station, site);
+  return roomsLabel(rooms.filter(room => !room.asleep)) || t('{name} (asleep)', { name: roomsLabel(rooms) });
 }
 
 /**

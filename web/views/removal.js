@@ -1,15 +1,13 @@
-// The dialogs that remove a dead computer, or only its music folders. Both first show what the library loses.
+// The dialogs that remove a dead computer's room, and its music folders. The second first shows what the library loses.
 
-/** @import { Loss } from '../model/removal.js' */
 /** @import { Room, Source, Speaker } from '../model/types.js' */
-/** @import { View } from '../vendor.js' */
 
-import { confirmChange } from '../model/edits.js';
-import { forgetFolders, readLoss, removeComputer } from '../model/removal.js';
-import { get } from '../model/requests.js';
+import { submit } from '../model/edits.js';
+import { forgetFolders, readLoss } from '../model/removal.js';
+import { get, post } from '../model/requests.js';
 import { replace } from '../model/route.js';
 import { notify, state } from '../model/store.js';
-import { count, dotted, isSameName, titleOf } from '../model/text.js';
+import { count, dotted, titleOf } from '../model/text.js';
 import { html } from '../vendor.js';
 import { useList, useLoad } from './loading.js';
 import { button, words } from './parts.js';
@@ -24,10 +22,18 @@ export const removalLabel = room => (room.speakers.length > 1 ? 'Remove this lou
  */
 export function askToRemove(room, speaker) {
   const name = room.speakers.length > 1 ? `a loudspeaker of ${room.name}` : room.name;
+  const remove = async () => {
+    await submit(post('site/remove', { room: speaker.id }), `Removed ${name}`);
+    if (state.route[0] === 'settings' && state.route[2] === speaker.id) replace('settings');
+    return true;
+  };
   openSheet(
     `Remove ${name}?`,
     'It comes back if its computer is switched on again.',
-    () => html`<${ComputerForm} name=${name} computer=${room.name} speaker=${speaker} />`,
+    () => html`<${Form} verb="Remove it" submit=${remove}>
+      <p class="note">If you plan to replace its computer, do not remove it: a new one with the same name can take over its settings.</p>
+      <p>Any music folders of its computer stay in the library. The notes in the Library tab offer to remove them.</p>
+    <//>`,
   );
 }
 
@@ -39,26 +45,11 @@ export const askToForget = computer =>
     () => html`<${FoldersForm} computer=${computer} />`,
   );
 
-/** @param {{ name: string, computer: string, speaker: Speaker }} props */
-function ComputerForm({ name, computer, speaker }) {
-  const { loss, placeholder, reload } = useLoss(computer);
-  if (!loss) return placeholder;
-  const remove = async () => {
-    confirmChange(`Removed ${name}`, await removeComputer(speaker, computer, loss).finally(reload));
-    if (state.route[0] === 'settings' && state.route[2] === speaker.id) replace('settings');
-    return true;
-  };
-  const folders = [folderList(loss.sources), lostSongs(computer, loss.songs)];
-  return html`<${Form} class="long" verb="Remove it" submit=${remove}>
-    <p class="note">If you plan to replace its computer, do not remove it: a new one with the same name can take over its settings.</p>
-    ${loss.sources.some(source => isSameName(source.computer, computer)) ? folders : html`<p>No songs will be gone.</p>`}
-  <//>`;
-}
-
 /** @param {{ computer: string | undefined }} props */
 function FoldersForm({ computer }) {
-  const { loss, placeholder, reload } = useLoss(computer);
-  if (!loss) return placeholder;
+  const { value: loss, error, reload } = useLoad(`loss ${computer}`, [state.site.library.revision], () => readLoss(computer));
+  if (error) return html`<p class="inset" role="alert">${error}</p>${button(null, 'Try again', reload, { class: 'more' })}`;
+  if (!loss) return html`<p class="inset">Loading…</p>`;
   const { sources, songs } = loss;
   if (!sources.length) return html`<p class="inset">No folder is away. One that does not respond cannot be removed here.</p>`;
   const remove = async () => {
@@ -70,18 +61,6 @@ function FoldersForm({ computer }) {
     ${folderList(sources)}
     ${lostSongs(computer, songs)}
   <//>`;
-}
-
-/**
- * @param {string | undefined} computer
- * @returns {{ loss: Loss | null, placeholder: View, reload: () => void }} `placeholder` stands in for the form while `loss` is null.
- */
-function useLoss(computer) {
-  const { value, error, reload } = useLoad(`loss ${computer}`, [state.site.library.revision], () => readLoss(computer));
-  const placeholder = error
-    ? html`<p class="inset" role="alert">${error}</p>${button(null, 'Try again', reload, { class: 'more' })}`
-    : html`<p class="inset">Loading…</p>`;
-  return { loss: value, placeholder, reload };
 }
 
 /** @param {Source[]} sources */

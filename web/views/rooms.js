@@ -7,7 +7,7 @@ import { chooseStation } from '../model/events.js';
 import { play } from '../model/play.js';
 import { problemsOfRoom, problemsOfStation } from '../model/problems.js';
 import { post } from '../model/requests.js';
-import { keepRoom, moveRoom, volumeOfRoom, volumeOfStation } from '../model/rooms.js';
+import { keepRoom, moveRoom, roomOf, volumeOfRoom, volumeOfStation } from '../model/rooms.js';
 import { go } from '../model/route.js';
 import { isOn, roomsOn, stationLabel, stationName, toStation, usedStations } from '../model/stations.js';
 import { isStaff } from '../model/store.js';
@@ -17,7 +17,7 @@ import { Announce } from './announce.js';
 import { Moon } from './lazy.js';
 import { button, cover, empty, iconButton, words } from './parts.js';
 import { problemNotes } from './problems.js';
-import { item, openSheet } from './sheet.js';
+import { item, openSheetOf } from './sheet.js';
 import { VolumeSlider } from './volume.js';
 import { lastingField } from './where.js';
 
@@ -43,25 +43,36 @@ function Tuner({ room }) {
   ];
 }
 
+/** @param {string} id */
+const openTuner = id =>
+  openSheetOf(
+    () => roomOf(id),
+    room => ({ title: room.name, details: 'What should this room play?', content: html`<${Tuner} room=${room} />` }),
+  );
+
 /** @param {Room} room */
 function roomRow(room) {
   const hasSlider = isStaff() && !room.off && room.volume_percent !== null;
   const level = !isStaff() && room.volume_percent !== null && (room.muted ? 'muted' : `${room.volume_percent} %`);
   const goesBack = room.returns_at ? `goes back by ${siteTime(room.returns_at)}` : 'goes back later';
   const fixed = 'Its own computer decides what this room plays';
-  const change = () => openSheet(room.name, 'What should this room play?', () => html`<${Tuner} room=${room} />`);
   return html`<li key=${room.id} class="room">
     <div class="line">
-      <b>${room.name}</b>
-      <small class="state">${dotted(!room.online && 'offline', room.temporary && goesBack, level)}</small>
+      <b class="words">${room.name}</b>
+      <small>${dotted(!room.online && 'offline', level)}</small>
       ${isStaff() && html`<${Moon} room=${room} />`}
       ${
         isStaff() &&
         (room.movable
-          ? button(null, 'Change', change, { class: 'plain', 'aria-label': `Change what ${room.name} plays`, 'aria-haspopup': 'dialog' })
+          ? button(null, 'Change', () => openTuner(room.id), {
+              class: 'plain',
+              'aria-label': `Change what ${room.name} plays`,
+              'aria-haspopup': 'dialog',
+            })
           : html`<small class="fixed" title=${fixed}>cannot be moved</small>`)
       }
     </div>
+    <small class="state">${room.temporary && goesBack}</small>
     ${problemNotes(problemsOfRoom(room))}
     ${hasSlider && html`<${VolumeSlider} volume=${volumeOfRoom(room)} />`}
   </li>`;

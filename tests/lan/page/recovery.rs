@@ -19,6 +19,7 @@ fn offline_room_is_replaced_from_the_list_of_problems() {
     let entry = "$$('#problem-list li').find(li => li.textContent.startsWith('shed is offline'))";
     phone.click_on(&format!("{entry}?.querySelector('a')"));
     phone.shows("h1", &["shed"]);
+    phone.wait("/Replace with Counter[\\d.]+ · id /.test($('main').textContent)");
     phone.tap("Replace with Counter");
     phone.tap("Save");
     phone.tap("Yes, go ahead");
@@ -60,11 +61,20 @@ fn new_computer_takes_the_place_of_an_offline_room() {
 }
 
 #[test]
-fn dead_computer_is_removed_with_only_its_own_folders() {
+fn dead_computer_is_removed_undoably_and_then_only_its_own_folders() {
     let site = Outage::new();
     let phone = &site.phone;
     site.solve("<i>attic is offline");
     phone.shows("#sheet-title", &["Remove <i>attic?"]);
+    phone.save();
+    phone.wait(&format!("{ROOMS}.length === 2"));
+    phone.tap("Undo");
+    phone.wait(&format!("{ROOMS}.length === 3"));
+    site.has_folders_of("<i>attic,shed");
+
+    site.solve("<i>attic is offline");
+    phone.save();
+    site.solve("of <i>attic is unavailable");
     phone.shows("#away small", &["<i>attic · 1 song"]);
     phone.shows("#lost b", &["<i>rare"]);
     phone.save();
@@ -74,7 +84,6 @@ fn dead_computer_is_removed_with_only_its_own_folders() {
     for label in ["Settings", "shed", "Remove this room"] {
         phone.tap(label);
     }
-    phone.shows("#lost b", &["other"]);
     phone.save();
     phone.wait("!$('#problems') && $('h1').textContent === 'Settings'");
 }

@@ -3,10 +3,9 @@
 /** @import { BodyOf } from '../../model/request-types.js' */
 /** @import { Room, Site, Speaker } from '../../model/types.js' */
 
-import { expected } from '../../model/commands.js';
 import { problemsOfRoom } from '../../model/problems.js';
 import { get } from '../../model/requests.js';
-import { offlineSpeakers } from '../../model/rooms.js';
+import { offlineSpeakers, roomOf } from '../../model/rooms.js';
 import { mayReplace, renameRoom, separate, setChannel, setDelay, setDevice, setTone, testSound } from '../../model/settings/site.js';
 import { state } from '../../model/store.js';
 import { dotted } from '../../model/text.js';
@@ -26,6 +25,9 @@ const CHANNELS = [
   ['left', 'Left side only'],
   ['right', 'Right side only'],
 ];
+
+/** As many digits of a speaker's id as `lanradio rooms` shows. */
+const ID_DIGITS = 8;
 
 /** @param {number} db */
 const decibels = db => `${db > 0 ? '+' : db < 0 ? '−' : ''}${Math.abs(db)} dB`;
@@ -96,7 +98,7 @@ function Device({ speaker }) {
  */
 function removal(room, speaker) {
   if (speaker.online) return setting(removalLabel(room), 'To remove it, first switch its computer off.');
-  return setting(removalLabel(room), 'With the music folders of its computer', () => askToRemove(room, speaker));
+  return setting(removalLabel(room), 'Its music folders stay in the library', () => askToRemove(room, speaker));
 }
 
 /**
@@ -150,6 +152,12 @@ function NameForm({ room, revision, name }) {
   <//>`;
 }
 
+/**
+ * What tells apart two new computers with one host name.
+ * @param {Room} room
+ */
+const computerOf = ({ speakers: [{ address, id }] }) => dotted(address, `id ${id.slice(0, ID_DIGITS)}`);
+
 /** @param {Room} room */
 function replacementNote(room) {
   const offline = offlineSpeakers(room).length;
@@ -162,7 +170,7 @@ function replacementNote(room) {
   const replace = (/** @type {Room} */ other) => () =>
     openSheet(
       `Replace ${room.name} with ${other.name}`,
-      `“${other.name}” will be called “${room.name}”.`,
+      `“${other.name}” (${computerOf(other)}) will be called “${room.name}”.`,
       () => html`<${NameForm} room=${other} revision=${state.site.revision} name=${room.name} />`,
     );
   return html`<p id="replacing" class="note words">${text}</p>
@@ -170,14 +178,13 @@ function replacementNote(room) {
       successors.length > 0 &&
       group(
         'Or use a running computer',
-        successors.map(other => setting(`Replace with ${other.name}`, '', replace(other))),
+        successors.map(other => setting(`Replace with ${other.name}`, computerOf(other), replace(other))),
       )
     }`;
 }
 
 export function RoomSettings() {
-  const id = state.route[2];
-  const room = expected('site').rooms.find(room => room.speakers.some(speaker => speaker.id === id || speaker.replaces.includes(id)));
+  const room = roomOf(state.route[2]);
   if (!room) return html`<h1 class="unseen">Room</h1>${empty('room', 'This room is gone', 'It has been removed, or its computer is off.')}`;
   const askName = () => openSheet('Name', '', () => html`<${NameForm} room=${room} revision=${state.site.revision} />`);
   const isNameFixed = room.speakers.some(speaker => speaker.fixed.includes('name'));

@@ -1,9 +1,9 @@
 //! Tests of new computers that take the place of dead ones.
 
 use lanradio_core::site::room_settings::{BASS, CHANNEL, DELAY, DEVICE};
-use lanradio_core::site::{Edit, Origin, Tuning, backup};
+use lanradio_core::site::{Edit, Guard, Origin, Refusal, Tuning, backup};
 use lanradio_wire::room::VolumeChange;
-use lanradio_wire::site::{Channel, Value};
+use lanradio_wire::site::{Channel, Key, Value};
 
 use super::world::{SECOND, World};
 
@@ -179,11 +179,33 @@ fn speaker_from_a_desk_succeeds_although_its_own_site_wins() {
 }
 
 #[test]
-fn renamed_speaker_keeps_what_was_chosen_for_it() {
+fn renamed_speaker_keeps_what_was_chosen_for_it_as_the_question_says() {
     let mut world = cafe();
     die(&mut world, 0);
     let new = new_box(&mut world, "");
     world.edit(new, Edit::Set(world.id(new), &DELAY, Value::Number(7)));
+    let question = |world: &mut World| {
+        let rename = Edit::Rename(world.id(new), Some("terrace".into()));
+        let guard = Guard {
+            asks_first: true,
+            ..Guard::default()
+        };
+        match world.input(new, |site, now| {
+            site.handle_guarded_edit(1_000, rename, guard, now)
+        }) {
+            Err(Refusal::SideEffects(sentences)) => sentences.concat(),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(
+        question(&mut world),
+        "This computer replaces the offline one of “terrace”, which leaves the list. It takes over the volume (30 %), channel, bass, \
+        treble, station and Home Assistant player. It keeps its own delay and sound device."
+    );
+    name(&mut world, new, "patio");
+    let rule = (Key::new("rules", "1", "rule"), Some(Value::Flag(true)));
+    world.edit(new, Edit::Write(vec![rule]));
+    assert!(question(&mut world).ends_with("for “patio” then apply to “terrace”."));
     name(&mut world, new, "terrace");
     let speaker = world.settings(new).speaker;
     assert_eq!((speaker.volume.percent, speaker.delay_us), (30, 7));
