@@ -5,6 +5,7 @@ import { reportFailover, takeHandOver } from './model/hand-over.js';
 import { browserLanguage, loadLanguage } from './model/language.js';
 import { startListening } from './model/listening.js';
 import { followAddress, leaveGuard } from './model/route.js';
+import { recallPassword } from './model/signing.js';
 import { subscribe } from './model/store.js';
 import { html, render } from './vendor.js';
 import { App } from './views/app.js';
@@ -20,10 +21,12 @@ subscribe(() => render(html`<${App} />`, /** @type {HTMLElement} */ (document.ge
 history.scrollRestoration = 'manual';
 await loadLanguage(browserLanguage());
 document.getElementById('unloaded')?.remove();
+recallPassword();
 const handOver = arrive();
 // The language of the message depends on the role.
 connect().then(() => handOver?.isFailover && reportFailover(handOver.unsent));
 addEventListener('popstate', leaveGuard);
 // Scanning the QR code in an open page changes only the part of the address that has the password.
 addEventListener('hashchange', () => arrive() && connect());
+addEventListener('storage', () => recallPassword() && connect());
 document.addEventListener('visibilitychange', connect);

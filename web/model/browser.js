@@ -23,10 +23,13 @@ export function remember(key, value) {
   }
 }
 
-/** @param {string} key */
-export function recall(key) {
+/**
+ * @param {string} key
+ * @param {{ isShared?: boolean }} options With `isShared`, every tab gets the latest value.
+ */
+export function recall(key, { isShared = false } = {}) {
   try {
-    return sessionStorage.getItem(key) ?? localStorage.getItem(key) ?? '';
+    return (isShared ? null : sessionStorage.getItem(key)) ?? localStorage.getItem(key) ?? '';
   } catch {
     return '';
   }

@@ -4,12 +4,12 @@
 /** @import { Queue, QueueJson, Room, Site } from './types.js' */
 
 import { now } from './browser.js';
-import { commands, settle } from './commands.js';
+import { command, commands, settle } from './commands.js';
 import { handleQueueChange } from './listening.js';
 import { call, findNode, Refusal, searches, urlOf } from './node.js';
-import { get } from './requests.js';
+import { get, post } from './requests.js';
 import { readRole } from './session.js';
-import { password, setPassword } from './signing.js';
+import { handleSignOuts, password, setPassword, signInId } from './signing.js';
 import { choiceOf, shownStation, showsOwnStation, toStation } from './stations.js';
 import { choose, EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
 
@@ -83,8 +83,9 @@ function received(queue) {
   return { ...queue, at: now(), beyond };
 }
 
-/** @param {Site} site */
+/** @param {ResponseOf<'site'>} site */
 function handleSite(site) {
+  if (handleSignOuts(site.signed_out)) return void signIn('');
   const known = state.site;
   keepQueueCurrent(() => update({ site: { ...EMPTY_SITE, ...site } }));
   const rightsOf = (/** @type {Site} */ site) => [site.guests, site.guest_uploads, site.wish_limit, site.guest_networks].join();
@@ -133,15 +134,21 @@ export function listMore() {
 /** @param {string} typed */
 export async function signIn(typed) {
   setPassword(typed);
-  update({ lock: 'needed' });
+  update({ lock: 'needed', sheet: null, toast: null });
   await connect();
   // Where guests are let in, a wrong password gets no 401.
   if (password && state.role && !isStaff()) update({ lock: 'wrong' });
 }
 
+/** Signs this browser out at every address. That takes the password, so it stays until the site has confirmed. */
+export async function signOut() {
+  if (await command(post('site/sign-out', { sign_in: signInId }), { lane: 'sign-out' })) await signIn('');
+}
+
 searches.addEventListener('found', () => setTimeout(connect, 500));
 commands.addEventListener('answered', poll);
 setInterval(() => {
-  if (!document.hidden && !state.lock && now() - heardAt > SILENCE_MS) findNode();
+  // A locked page has no stream, so the silence makes it ask whether guests are admitted by now.
+  if (!document.hidden && now() - heardAt > SILENCE_MS) findNode();
   poll();
 }, POLL_MS);

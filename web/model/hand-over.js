@@ -1,9 +1,9 @@
 // What a page passes on when it moves to another address. It travels after the `#`, which browsers send to no server.
 //
-// The format begins with `#instead,UNSENT,here=MS,key=PASSWORD`. The QR code has only `#key=PASSWORD`.
+// The format begins with `#instead,UNSENT,here=MS,key=PASSWORD,sign-in=ID`. The QR code has only `#key=PASSWORD`.
 
 import { t } from './language.js';
-import { password, setPassword } from './signing.js';
+import { password, setPassword, signInId } from './signing.js';
 import { choiceOf, shownStation } from './stations.js';
 import { choose, notify, state, update } from './store.js';
 import { withNote } from './text.js';
@@ -37,7 +37,7 @@ export const followLink = origin => location.assign(`${origin}/#${passedOn()}`);
 
 function passedOn() {
   const station = shownStation();
-  const fields = { key: password, ...(station && choiceOf(station.name)), view: location.hash };
+  const fields = { key: password, 'sign-in': signInId, ...(station && choiceOf(station.name)), view: location.hash };
   return Object.entries(fields)
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join();
@@ -50,7 +50,7 @@ export function takeHandOver() {
   const fields = new URLSearchParams(location.hash.slice(1).replaceAll(',', '&'));
   const [key, here, view, station, room] = ['key', 'here', 'view', 'station', 'room'].map(name => fields.get(name));
   history.replaceState(null, '', view?.startsWith('#/') ? `/${view}` : '/');
-  if (key) setPassword(key);
+  if (key) setPassword(key, fields.get('sign-in'));
   if (station !== null) choose({ station, room: room ?? '' });
   update({ earlierMs: Number(here ?? state.earlierMs) || 0 });
   return { wasListening: here !== null, isFailover: sign === 'instead', unsent: Number(unsent) || 0 };

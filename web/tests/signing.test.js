@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { password, setPassword, sign } from '../model/signing.js';
+import { handOver, takeHandOver } from '../model/hand-over.js';
+import { handleSignOuts, password, setPassword, sign, signInId } from '../model/signing.js';
 
 const PASSWORD = '76a8aw037hyhtc3q';
 const NONCE = '753cc0a05da8c0c63a22982f00007ef0';
@@ -33,4 +34,26 @@ test('the same request gets a new signature each time', () => {
 test('a password is accepted in any case and grouping, and with letters for digits', () => {
   setPassword(' AbO-Il 9 ');
   assert.equal(password, 'ab0119');
+});
+
+test('a sign-out reaches the address to which the password was handed over', () => {
+  setPassword(PASSWORD);
+  const id = signInId;
+  handOver('http://127.0.0.2:7777');
+  setPassword('');
+  takeHandOver();
+  assert.deepEqual([password, signInId], [PASSWORD, id]);
+  assert.ok(handleSignOuts(['another', id]));
+});
+
+test('entering the password again keeps the id, unless that has been signed out', () => {
+  setPassword(PASSWORD, 'first');
+  setPassword(PASSWORD);
+  assert.ok(!handleSignOuts(['another']));
+  assert.ok(handleSignOuts(['first']));
+
+  setPassword(PASSWORD);
+  assert.ok(!handleSignOuts(['first']));
+  assert.ok(!handleSignOuts(['first']));
+  assert.equal(password, PASSWORD);
 });

@@ -46,7 +46,7 @@ function Lock() {
   };
   return html`<main class="lock"><form id="lock" class="card" onSubmit=${onSubmit}>
     <h1>${t('Enter the password')}</h1>
-    <p>${t('Only staff have the password.')}</p>
+    <p>${t('Only staff have the password.')} ${!state.role && t('Wishes are off. This page opens when the staff turn them on.')}</p>
     <p lang="en">
       Whoever set up the building’s computers can show you the password there, or a QR code that signs you in.
     </p>

@@ -1,6 +1,6 @@
 // The Playing tab: the current song, the queue, and what this device can do: listen, upload and share.
 
-import { signIn } from '../model/events.js';
+import { signOut } from '../model/events.js';
 import { t } from '../model/language.js';
 import { setEarlier, toggleListening } from '../model/listening.js';
 import { shownQueue } from '../model/queue.js';
@@ -69,7 +69,7 @@ function viewerNotice() {
 
 function signInButton() {
   if (!isStaff()) return button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' });
-  return Boolean(password) && button('key', 'Sign out', () => signIn(''), { id: 'sign-out', class: 'plain more' });
+  return Boolean(password) && button('key', 'Sign out', signOut, { id: 'sign-out', class: 'plain more' });
 }
 
 export function Playing() {

@@ -58,16 +58,24 @@ fn password_is_typed_once_never_sent_and_carried_to_another_node() {
 }
 
 #[test]
-fn signing_out_forgets_the_password() {
+fn signing_out_forgets_the_password_at_every_address() {
     let station = locked();
-    let page = Browser::open(&station.studio.dir, &printed(&station, "qr"));
+    let password = printed(&station, "key page");
+    let bookmark = station.address(0).replace("127.0.0.1", "localhost");
+    let page = Browser::open(&station.studio.dir, &format!("{bookmark}/#key={password}"));
+    page.tap("Settings");
+    page.click(".setting a[href^='http://127.']");
+    page.wait("location.hostname === '127.0.0.1' && $('[role=switch]')");
+    page.tap("Playing");
     page.tap("Sign out");
     page.wait("$('#lock') && !$('#wrong')");
-    page.reload();
-    page.wait("$('#lock') && !$('#wrong')");
+    page.visit(&bookmark);
+    page.wait("location.hostname === 'localhost' && $('#lock') && !localStorage.password");
 
+    // A locked page notices that guests are admitted.
     station.studio.run("site guests wishes").exits(0);
-    page.enter("#password", &format!("{}\n", printed(&station, "key page")));
+    page.tap("Staff sign-in");
+    page.enter("#password", &format!("{password}\n"));
     page.tap("Sign out");
     page.wait("$('#sign-in') && $('.invitation') && !$('#sign-out')");
 }

@@ -3,8 +3,8 @@
 //! Merging keeps the greater version of each field, so it is commutative, associative and idempotent, and edits of different fields all
 //! survive a partition. A deleted field stays as a tombstone, because a node may return with its old copy after any length of time.
 //!
-//! Two kinds of field are made without end, and only the latest are kept: the history of changes, and the tombstones of playlists' songs.
-//! All nodes drop the same ones, so they still converge.
+//! Three kinds of field are made without end, and only the latest are kept: the history of changes, the sign-outs, and the tombstones of
+//! playlists' songs. All nodes drop the same ones, so they still converge.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +24,10 @@ const MAX_CHANGES: usize = 100;
 const MAX_HISTORY_FIELDS: usize = 8_000;
 /// The most tombstones of songs, and of pieces of addresses. A node that has missed more deletions than this brings the earliest ones back.
 const MAX_FORGETTABLE: usize = 8_192;
+/// The most sign-outs. Every report of the site lists them all.
+const MAX_SIGN_OUTS: usize = 100;
+/// The table of the latest sign-outs, whose rows sort by age.
+pub(super) const SIGN_OUTS: &str = "sign_outs";
 /// The table of the latest changes, whose rows sort by age.
 pub(super) const HISTORY: &str = "history";
 /// The table of renames. It has a row for each kind of thing, and a column for each rename.
@@ -32,7 +36,7 @@ pub(super) const RULES: &str = "rules";
 pub(super) const PLAYLISTS: &str = "playlists";
 pub(super) const RADIOS: &str = "radios";
 /// The tables that describe the building. When the document overflows, they are dropped last.
-pub(super) const ESSENTIAL: [&str; 3] = ["settings", "speakers", "stations"];
+pub(super) const ESSENTIAL: [&str; 4] = ["settings", SIGN_OUTS, "speakers", "stations"];
 /// The tables of the timetable that belong in a backup. They are dropped last too. This crate does not read their values.
 pub const TIMETABLE_TABLES: [&str; 5] = ["calendars", "days", RULES, "sounds", "timetable"];
 
@@ -275,6 +279,9 @@ impl Document {
     fn excess(&self, table: &str) -> Option<&Key> {
         if self.forgettable.len() > MAX_FORGETTABLE {
             return self.forgettable.first().map(|(_, key)| key);
+        }
+        if table == SIGN_OUTS && self.keys(SIGN_OUTS).count() > MAX_SIGN_OUTS {
+            return self.keys(SIGN_OUTS).next();
         }
         if table == HISTORY {
             let first_from = |row: &str| {

@@ -11,7 +11,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 
 use super::change_id::ChangeId;
-use super::document::{Changes, Document, HISTORY, PLAYLISTS, RADIOS, hash};
+use super::document::{Changes, Document, HISTORY, PLAYLISTS, RADIOS, SIGN_OUTS, hash};
 use super::refusal::Refusal;
 use super::room_settings::ROOM_SETTINGS;
 use super::schema::{self, NAME, PROCESS, SPEAKERS, STATIONS, VOLUME_FOR, WEIGHT, as_text};
@@ -296,10 +296,13 @@ fn latest_first(document: &Document) -> impl Iterator<Item = (ChangeId, Change)>
         .filter_map(|id| Some((id, Change::read(document, id)?)))
 }
 
-/// Whether a former value still means the same under a new stamp, and for whichever process is running by then.
+/// Whether a former value still means the same under a new stamp, and for whichever process is running by then. A sign-out
+/// stays, even if the restore that brought it is undone.
 fn is_restorable(key: &Key) -> bool {
     let is_transient = [PROCESS, VOLUME_FOR, WEIGHT].contains(&key.column.as_str());
-    !(schema::depends_on_stamp(key) || key.table == SPEAKERS && is_transient)
+    !(schema::depends_on_stamp(key)
+        || key.table == SIGN_OUTS
+        || key.table == SPEAKERS && is_transient)
 }
 
 /// Whether only remembered changes write this field. Volumes, moves and the nodes themselves write the others too.

@@ -4,7 +4,7 @@
 //! Presence is soft state: each running node reports its activity in beacons. [`View`] joins the two. `docs/spec/site-protocol.md` has the
 //! rules.
 //!
-//! * `document`, `schema`, `edits`, `guests`, `networks`, `visitors`: the replicated data, its meaning, and the changes that people make
+//! * `document`, `schema`, `edits`, `guests`, `networks`, `sign_outs`, `visitors`: the replicated data, its meaning, and the changes that people make
 //! * `authoring`, `stamps`: which of two edits wins; `membership`, `joining`: the site's id; `merges`, `conflicts`: what a merge
 //!   has overruled
 //! * `origins`: the site's addresses; `arrival`: a new computer that replaces a dead one
@@ -51,6 +51,7 @@ mod roll_call;
 pub mod room_settings;
 mod saved;
 mod schema;
+mod sign_outs;
 mod speaker;
 mod stamps;
 mod view;
@@ -100,6 +101,7 @@ pub use schema::{
 pub use schema::{
     Occasion, Overrides, Playing, TemporaryMove, WayBack, temporary_moves, temporary_stations,
 };
+pub use sign_outs::signed_out;
 use speaker::OwnSpeaker;
 pub use speaker::SpeakerConfig;
 pub use view::{Kind, Room, Running, SpeakerView, Station, View, has_id};

@@ -9,7 +9,7 @@
 //! * `meetings`: computers that are carried between buildings, and sites without a resident; `undo`: the history and renames
 //! * `roll_call`: a short command's search for the rooms
 //! * `moves`: temporary moves and temporary stations; `volumes`: the balance, limits and muting
-//! * `saved`: playlists, radios and the settings for guests
+//! * `saved`: playlists, radios and the settings for guests; `sign_outs`: the phones that have signed out
 //! * `limits`: large, full and forged documents; `costs`: traffic, wake-ups and disk wear
 
 mod conflicts;
@@ -26,6 +26,7 @@ mod roll_call;
 mod rooms;
 mod saved;
 mod seeds;
+mod sign_outs;
 mod storing;
 mod succession;
 mod undo;

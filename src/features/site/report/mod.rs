@@ -63,6 +63,8 @@ pub struct Report {
     pub wish_limit: u16,
     /// The further networks whose clients are at most guests, such as `10.88.0.0/24`.
     pub guest_networks: Vec<String>,
+    /// The ids of the web page's last 100 sign-ins that were signed out. A page that finds its own here forgets the password.
+    pub signed_out: Vec<String>,
     /// Whether new stations send their music only by unicast.
     pub unicast: bool,
     /// By how much songs overlap; 0 if they do not.
@@ -244,6 +246,7 @@ impl Report {
             name: view.name.as_deref().map(sanitize),
             max_volume_percent: view.max_volume,
             key: transport.has_passphrase(),
+            signed_out: site::signed_out(site.document()).map(sanitize).collect(),
             residents: view.residents,
             rooms: view
                 .rooms

@@ -32,6 +32,7 @@ commands! {
     "/api/v1/site/networks" => SetGuestNetworks,
     "/api/v1/site/unicast" => SetUnicast,
     "/api/v1/site/remove-station" => RemoveStation,
+    "/api/v1/site/sign-out" => SignOut,
 }
 
 /// Name the site.
@@ -173,6 +174,27 @@ impl Command for SetUnicast {
 
     async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
         apply(&cx, Edit::Unicast(self.on)).await
+    }
+}
+
+/// Sign a browser out of the web page, at every address.
+///
+/// The site lists the id in `signed_out`, and a page that finds its own there forgets the password. The password itself stays valid.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SignOut {
+    /// The id that the page has stored with its password: 16 hexadecimal digits.
+    pub(crate) sign_in: String,
+}
+
+impl Command for SignOut {
+    type Request = EditSite;
+    type Response = Done;
+
+    async fn handle(self, cx: Context<EditSite>) -> HttpResult<Done> {
+        let sign_in = u64::from_str_radix(&self.sign_in, 16)
+            .map_err(|_| RequestError::Invalid("use 16 hexadecimal digits for sign_in".into()))?;
+        apply(&cx, Edit::SignOut(sign_in)).await
     }
 }
 

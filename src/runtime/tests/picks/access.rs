@@ -30,7 +30,7 @@ const CLIENTS: [(&str, Option<&str>, [&str; 2]); 12] = [
 ];
 
 /// A route, its body, and the roles that may use it. None of the clients is a computer of the site.
-const ROUTES: [(&str, &str, &str); 7] = [
+const ROUTES: [(&str, &str, &str); 8] = [
     ("/api/v1/enqueue", r#"{"find": "x"}"#, "staff guest"),
     (
         "/api/v1/stations/-/enqueue",
@@ -40,6 +40,7 @@ const ROUTES: [(&str, &str, &str); 7] = [
     ("/api/v1/resume", "{}", "staff"),
     ("/api/v1/stations/-/resume", "{}", "staff"),
     ("/api/v1/site/networks", GUEST_NETWORKS, "staff"),
+    ("/api/v1/site/sign-out", r#"{"sign_in": "ff"}"#, "staff"),
     ("/api/v1/alarm/clear", "{}", "staff"),
     ("/stop", "", ""),
 ];

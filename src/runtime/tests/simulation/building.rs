@@ -245,6 +245,7 @@ impl Building {
             4 => self.save_radio(side),
             5 => self.raise_alarm(side),
             6 if !side.model.raises.is_empty() => self.clear_alarm(side),
+            9 => self.sign_out(side),
             _ => {
                 let setting = self.choose(&[
                     Setting::Name,
@@ -275,6 +276,15 @@ impl Building {
             name,
             "http://radio.example/live".into(),
         ));
+        self.command(side, Rule::Edits, |number| EditSite::new(number, edit))
+    }
+
+    /// A new phone signs out, or one that may have done so before, perhaps on another side.
+    fn sign_out(&mut self, side: &mut Side) -> Result<(), Violation> {
+        let new = self.random.bits();
+        let sign_in = self.choose(&[new, new, 1]);
+        side.model.signed_out.insert(format!("{sign_in:016x}"));
+        let edit = Edit::SignOut(sign_in);
         self.command(side, Rule::Edits, |number| EditSite::new(number, edit))
     }
 

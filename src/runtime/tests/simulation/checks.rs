@@ -98,6 +98,14 @@ impl Building {
                     );
                 }
             }
+            let signed_out = BTreeSet::from_iter(report.signed_out);
+            let expected = &side.model.signed_out;
+            if signed_out != *expected {
+                return violated(
+                    Rule::Edits,
+                    format!("the sign-outs are {signed_out:?}, not {expected:?}"),
+                );
+            }
             let radios = BTreeSet::from_iter(report.radios.into_iter().map(|radio| radio.name));
             if radios != side.model.radios {
                 return violated(

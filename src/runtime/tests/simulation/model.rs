@@ -35,6 +35,8 @@ pub(super) struct Model {
     /// The value of each setting that was edited, and when.
     pub(super) settings: BTreeMap<Setting, (Instant, u16)>,
     pub(super) radios: BTreeSet<String>,
+    /// The ids of the sign-ins that have been signed out.
+    pub(super) signed_out: BTreeSet<String>,
     pub(super) music: Music,
     /// When the music was stopped, while it is off.
     pub(super) stopped_at: Option<Instant>,
@@ -70,6 +72,7 @@ impl Model {
             *known = edit.max(*known);
         }
         self.radios.extend(other.radios);
+        self.signed_out.extend(other.signed_out);
         self.cleared.extend(other.cleared);
         self.raises.extend(other.raises);
         self.raises.retain(|at, _| !self.cleared.contains(at));

@@ -84,6 +84,7 @@ const OBEYED: &str = r#"
     site/networks         | {"networks":[]}                             | GuestNetworks([])
     site/unicast          | {"on":true}                                 | Unicast(true)
     site/remove-station   | {"station":"jazz"}                          | RemoveStation("jazz")
+    site/sign-out         | {"sign_in":"00000000000000ff"}              | SignOut(255)
     site/undo             | {}                                          | UndoChange
     site/join             | {}                                          | JoinSite
     playlists/save        | {"name":"a","songs":[]}                     | SavePlaylist("a", [])
@@ -141,6 +142,7 @@ const REFUSED: &str = r#"
     pause                      | {"revision":5}                           | no field `revision`
     playlists/move             | {"name":"a","entry":9,"to":2}            | either position and to
     playlists/remove           | {"name":"a","entry":9,"position":2}      | or else its entry
+    site/sign-out              | {"sign_in":"phone"}                      | 16 hexadecimal digits
     site/unicast               | {}                                       | missing field `on`
     site/remove                | {"room":"bar","colour":1}                | no field `colour`
     site/max-volume            | {"limit":60}                             | its JSON body takes percent
@@ -185,7 +187,7 @@ const HARMLESS: &str = "
 ";
 const PLAYBACK: &str =
     "next previous play seek pause resume toggle remove move clear shuffle repeat undo volume";
-const OPTIONS: &str = "site/name site/max-volume site/crossfade site/guests site/wish-limit site/networks site/unicast site/remove-station";
+const OPTIONS: &str = "site/name site/max-volume site/crossfade site/guests site/wish-limit site/networks site/unicast site/remove-station site/sign-out";
 
 #[test]
 fn every_command_makes_its_request_with_the_described_permission() {

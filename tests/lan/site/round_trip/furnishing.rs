@@ -152,6 +152,7 @@ impl Staff {
         self.send("site/networks", json!({"networks": ["10.88.0.0/24"]}));
         self.send("site/crossfade", json!({"crossfade_ms": 3_000}));
         self.send("site/unicast", json!({"on": true}));
+        self.send("site/sign-out", json!({"sign_in": "0123456789abcdef"}));
         self.send("schedule/zone", json!({"zone": "Europe/Paris"}));
     }
 

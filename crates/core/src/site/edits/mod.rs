@@ -23,6 +23,7 @@ use super::saved::SavedEdit;
 use super::schema::{
     self, Loan, MAX_CROSSFADE_MS, MAX_WISH_LIMIT, RoomTunings, Row, checked_name, number, text,
 };
+use super::sign_outs;
 use super::view::{Kind, Room, SpeakerView, View};
 use super::visitors::Vacancies;
 pub use backups::{backup, backup_with_stations};
@@ -76,6 +77,8 @@ pub enum Edit {
     Crossfade(u16),
     /// Chooses whether new stations keep their media off multicast.
     Unicast(bool),
+    /// Ends the web page's sign-in with this id. No undo takes that back.
+    SignOut(u64),
     /// Changes a playlist or a radio.
     Saved(SavedEdit),
     /// Writes fields that are nothing saved and concern all rooms, such as the alarm's. Another part of the program has checked them.
@@ -138,6 +141,7 @@ impl Edit {
             | Edit::Lend(..)
             | Edit::Volume(..)
             | Edit::Volumes(..)
+            | Edit::SignOut(_)
             | Edit::Write(_) => return None,
             Edit::Rename(room, Some(name)) => format!("renamed {} to {name}", named(room)),
             Edit::Rename(room, None) => format!("removed the name of {}", named(room)),
@@ -218,6 +222,10 @@ pub(super) fn effect(
             )));
         }
         Edit::Unicast(is_on) => editor.set_setting(schema::UNICAST, Some(Value::Flag(is_on))),
+        Edit::SignOut(sign_in) => {
+            editor.effect.changes = sign_outs::record(document, sign_in);
+            editor.target_all();
+        }
         Edit::Saved(edit) => {
             editor.effect.side_effects = Vec::from_iter(edit.side_effect(document));
             editor.effect.changes = edit.changes(document, cx.keys, cx.seed)?;
