@@ -4,10 +4,6 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::Serialize;
 
-/// The refusal of a client that is not local, and has neither a password, a guest network nor a running node.
-pub(crate) const NOT_LOCAL: &str = "this device is not on the music's network; join that network, use the password if the site has one, \
-    or ask the staff to admit your network with lanradio site networks (or with --page 0.0.0.0:7777, if this computer has an adapter on it)";
-
 /// The client that makes a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {

@@ -5,31 +5,34 @@
 use super::code::ErrorCode;
 use lanradio_core::site;
 use lanradio_core::station::queue::ProposalError;
+use lanradio_core::wording::Wording;
 use lanradio_sys::system::console::quoted;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable as timetable;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::{PlanDigest, TrackId};
 
-/// Why a request was refused. The message includes the remedy.
+/// Why a request was refused. Its [`wording`](RequestError::wording) includes the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum RequestError {
     #[error("{0}")]
     Forbidden(&'static str),
+    #[error(
+        "this device is not on the music's network; join that network, use the password if the site has one, or ask the staff to admit your network"
+    )]
+    NotLocal,
     #[error("this computer is not receiving a station")]
     NoStation,
-    #[error("nothing is on air; start some music with lanradio send")]
+    #[error("nothing is on air; start some music")]
     NothingOnAir,
-    #[error(
-        "this computer is not the leader; send the request to the leader (see lanradio status -v)"
-    )]
+    #[error("this computer is not the leader; send the request to the leader")]
     NotLeader,
     #[error("this computer has no whole copy of the queue; ask another one (see GET /status)")]
     NoQueueCopy,
     #[error("the queue is full ({0} songs); remove some songs first")]
     QueueFull(usize),
-    #[error("no room with that name is missing; see lanradio status")]
+    #[error("no room with that name is missing")]
     NotMissing,
     #[error("this node does not have plan {:06x}", .0.0)]
     NoSuchPlan(PlanDigest),
@@ -41,7 +44,7 @@ pub enum RequestError {
     NoArtwork(TrackId),
     #[error("that computer plays no sound; choose a room")]
     NotARoom,
-    #[error("no room is listening; run lanradio listen in a room first")]
+    #[error("no room is listening")]
     NoRooms,
     #[error("no announcement is playing or waiting")]
     NoAnnouncement,
@@ -55,25 +58,23 @@ pub enum RequestError {
     Site(#[from] site::Refusal),
     #[error(transparent)]
     Timetable(#[from] timetable::Refusal),
-    #[error("this computer only carries a station; ask one that runs lanradio listen or send")]
+    #[error("this computer only carries a station; ask another one")]
     NoTimetable,
     #[error("this room is off; tune it to a station first, or use another computer")]
     RoomIsOff,
-    #[error("this computer holds no library; ask one that runs lanradio listen or send")]
+    #[error("this computer holds no library; ask another one")]
     NoLibrary,
-    #[error("{0} is not in the library; try lanradio search")]
+    #[error("{0} is not in the library")]
     NotInLibrary(String),
-    #[error("there is no playlist named {0:?}; lanradio playlist lists them")]
+    #[error("there is no playlist named {0:?}")]
     NoSuchPlaylist(String),
-    #[error("there is no radio named {0:?}; lanradio radio lists them")]
+    #[error("there is no radio named {0:?}")]
     NoSuchRadio(String),
     #[error(
         "this music is unavailable, because its computer or disk is away; switch that on, or choose something else"
     )]
     Unavailable,
-    #[error(
-        "this computer already carries {0} stations; stop one with lanradio stop --station NAME, or use another computer"
-    )]
+    #[error("this computer already carries {0} stations; use another computer, or stop one")]
     TooManyStations(usize),
     #[error("there is nothing to undo")]
     NothingToUndo,
@@ -110,7 +111,7 @@ pub enum RequestError {
     Invalid(String),
     /// An error that is worded where it arises: in one route, or on another node.
     #[error("{why}")]
-    Other { code: ErrorCode, why: String },
+    Other { code: ErrorCode, why: Wording },
     #[error("too many pending requests; try again")]
     TooManyRequests,
     #[error("too many commands at once; try again")]
@@ -148,7 +149,7 @@ pub enum ErrorClass {
 
 impl RequestError {
     /// An error with this code and sentence.
-    pub fn new(code: ErrorCode, why: impl Into<String>) -> RequestError {
+    pub fn new(code: ErrorCode, why: impl Into<Wording>) -> RequestError {
         let why = why.into();
         RequestError::Other { code, why }
     }
@@ -158,15 +159,15 @@ impl RequestError {
         let Some(name) = station.filter(|name| !name.is_empty()) else {
             return RequestError::NothingOnAir;
         };
-        let why = format!(
-            "nothing is on air on {name}; start some music with lanradio send --station {}",
-            quoted(name)
+        let why = Wording::with_command(
+            format!("nothing is on air on {name}; start some music"),
+            format!(" with lanradio send --station {}", quoted(name)),
         );
-        RequestError::new(ErrorCode::NothingOnAir, sanitize(&why))
+        RequestError::new(ErrorCode::NothingOnAir, why.map(sanitize))
     }
 
     /// The refusal of a request that this node has passed on. A refusal that is not JSON has no `code`.
-    pub fn forwarded(status: u16, code: Option<ErrorCode>, why: String) -> RequestError {
+    pub fn forwarded(status: u16, code: Option<ErrorCode>, why: Wording) -> RequestError {
         // The client has not sent the request that the other node saw, so statuses about its form or its password would mislead.
         let general = match status {
             400 | 404 | 429 => ErrorCode::of_status(status),
@@ -178,10 +179,39 @@ impl RequestError {
         RequestError::new(specific.unwrap_or(general), why)
     }
 
+    /// The reason and the remedy, in both wordings.
+    pub fn wording(&self) -> Wording {
+        let command = match self {
+            Self::Other { why, .. }
+            | Self::Timetable(
+                timetable::Refusal::Invalid(why)
+                | timetable::Refusal::NotFound(why)
+                | timetable::Refusal::Full(why),
+            ) => return why.clone(),
+            Self::Site(refusal) => return refusal.wording(),
+            Self::NotLocal => {
+                " with lanradio site networks (or with --page 0.0.0.0:7777, if this computer has an adapter on it)"
+            }
+            Self::NothingOnAir => " with lanradio send",
+            Self::NotLeader => " (see lanradio status -v)",
+            Self::NotMissing => "; see lanradio status",
+            Self::NoRooms => return site::Refusal::NoRooms.wording(),
+            Self::NoTimetable | Self::NoLibrary => " that runs lanradio listen or send",
+            Self::NotInLibrary(_) => "; try lanradio search",
+            Self::NoSuchPlaylist(_) => "; lanradio playlist lists them",
+            Self::NoSuchRadio(_) => "; lanradio radio lists them",
+            Self::TooManyStations(_) => " with lanradio stop --station NAME",
+            Self::Command(Refusal::NotReady) => ", or give it a larger --cache",
+            Self::Command(Refusal::Live) => " (lanradio next)",
+            _ => "",
+        };
+        Wording::with_command(self.to_string(), command)
+    }
+
     /// The error's stable code.
     pub fn code(&self) -> ErrorCode {
         match self {
-            Self::Forbidden(_) => ErrorCode::Forbidden,
+            Self::Forbidden(_) | Self::NotLocal => ErrorCode::Forbidden,
             Self::NoStation => ErrorCode::NoStation,
             Self::NothingOnAir => ErrorCode::NothingOnAir,
             Self::NotLeader => ErrorCode::NotLeader,
@@ -312,7 +342,7 @@ mod tests {
             (401, Some(ErrorCode::PasswordRequired), ErrorCode::Forbidden),
             (500, Some(ErrorCode::Internal), ErrorCode::Unavailable),
         ] {
-            let error = RequestError::forwarded(status, code, String::new());
+            let error = RequestError::forwarded(status, code, Wording::default());
             assert_eq!(error.code(), expected);
         }
     }

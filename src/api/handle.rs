@@ -8,7 +8,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use super::calls::{AnyCall, Envelope};
-use crate::api::access::{Caller, NOT_LOCAL};
+use crate::api::access::Caller;
 use crate::api::error::RequestError;
 use crate::api::local_networks::LocalNetworks;
 use crate::api::request::{Call, Reply, Request};
@@ -136,9 +136,7 @@ impl NodeHandle {
         let is_admitted = self.has_key
             || self.local_networks.contains(from)
             || self.call(GetRole, from, timeout).await?.may_read;
-        is_admitted
-            .then_some(())
-            .ok_or(RequestError::Forbidden(NOT_LOCAL))
+        is_admitted.then_some(()).ok_or(RequestError::NotLocal)
     }
 
     /// Sends a request of the client at `from` to the node, and waits up to `timeout` for the response, or longer if that may take a

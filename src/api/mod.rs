@@ -17,10 +17,10 @@ pub mod http;
 pub mod json_list;
 pub mod local_networks;
 pub(crate) mod page_url;
-pub(crate) mod plain;
 pub mod remotes;
 pub mod request;
 pub mod role;
 #[cfg(test)]
 pub(crate) mod schema;
 pub(crate) mod volume;
+pub(crate) mod warnings;

@@ -22,7 +22,7 @@ pub(super) fn station_of(name: &str, report: &Report) -> Result<Station, AppErro
     if rooms.is_empty() {
         let rooms = report.rooms.iter().map(|room| room.name.clone()).collect();
         let name = name.into();
-        return refuse(Refusal::NoSuchRoom { name, rooms }.to_string());
+        return refuse(Refusal::NoSuchRoom { name, rooms }.wording().to_string());
     }
     rooms.retain(|room| room.online);
     match rooms[..] {
@@ -30,7 +30,7 @@ pub(super) fn station_of(name: &str, report: &Report) -> Result<Station, AppErro
         [room, ..] if rooms.iter().any(|other| !plays_the_same(room, other)) => {
             let ids = rooms.iter().map(|room| room.id.clone()).collect();
             let name = name.into();
-            refuse(Refusal::Ambiguous { name, ids }.to_string())
+            refuse(Refusal::Ambiguous { name, ids }.wording().to_string())
         }
         [room, ..] if room.off => refuse(format!(
             "{name} is off; to turn it on, use `lanradio tune {} -`",

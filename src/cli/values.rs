@@ -12,6 +12,7 @@ use crate::api::remotes::ServerAt;
 use crate::features::station::commands::queue::SeekTo;
 use crate::output::device::sound::DeviceChoice;
 use crate::output::writer::OutputConfig;
+use lanradio_core::wording::check_length;
 use lanradio_sys::system::files;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, VolumeChange};
@@ -342,12 +343,10 @@ pub fn size(text: &str) -> Result<u64, String> {
 /// # Errors
 /// If the name is empty or longer than 64 bytes.
 pub fn name(text: &str) -> Result<String, String> {
-    if text.is_empty() || text.len() > MAX_NAME_BYTES {
-        return Err(format!(
-            "a name must be 1 to {MAX_NAME_BYTES} bytes long; this one is {}",
-            text.len()
-        ));
+    if text.is_empty() {
+        return Err("the name is empty; enter one".into());
     }
+    check_length("the name", text, MAX_NAME_BYTES)?;
     Ok(text.into())
 }
 

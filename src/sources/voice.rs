@@ -54,8 +54,14 @@ impl Voice {
         let (to, packets) = bounded(CHANNEL_PIECES);
         match speech {
             Speech::File(file) => {
-                let all = encode_file(file, Trust::Named, &name(file), chimes, encoding)
-                    .map_err(AppError::Files)?;
+                let all = encode_file(
+                    file,
+                    Trust::Named,
+                    &format!("{}:", name(file)),
+                    chimes,
+                    encoding,
+                )
+                .map_err(AppError::Files)?;
                 // The channel is new, so it has room.
                 let _ = to.send(Ok(all));
                 Ok(Voice::recording(packets))
@@ -95,7 +101,7 @@ pub(crate) fn encode(file: &Path, name: &str, chimes: bool, encoding: Encoding) 
 
 fn encode_file(file: &Path, trust: Trust, name: &str, chimes: bool, encoding: Encoding) -> Packets {
     let samples = open(file, trust).and_then(|source| voice::read(source, encoding.levels));
-    let samples = samples.map_err(|why| format!("{name}: {why}"))?;
+    let samples = samples.map_err(|why| format!("{name} {why}"))?;
     let encoded = VoiceEncoder::new(encoding.config, chimes)
         .and_then(|mut encoder| Ok([encoder.push(&samples)?, encoder.finish()?]));
     encoded

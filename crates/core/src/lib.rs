@@ -6,6 +6,7 @@
 //! * [`site`]: the rooms and stations of a building
 //! * [`resume`]: continuing a station after a power cut
 //! * [`clips`]: announcements to chosen rooms
+//! * [`wording`]: messages with one wording for a terminal, and one for a phone
 //! * [`token_bucket`] and [`doubling_delay`]: the rate limit and the back-off that these and the other crates share
 //!
 //! Time, bytes and random seeds are arguments, so the simulator in `tests/sim` runs the real code in virtual time.
@@ -110,3 +111,4 @@ pub mod resume;
 pub mod site;
 pub mod station;
 pub mod token_bucket;
+pub mod wording;

@@ -35,7 +35,7 @@ pub fn read(mut source: Source, levels: bool) -> Result<Vec<f32>, String> {
         // The extra half second allows for a codec's padding.
         if samples.len() > MAX_SECONDS * SECOND + SECOND / 2 {
             return Err(format!(
-                "a recorded announcement can last at most {MAX_SECONDS} s; shorten it, or play it between two songs with lanradio add --next"
+                "is too long, since an announcement can last at most {MAX_SECONDS} s: shorten it, or add it to the queue as the next song"
             ));
         }
     }

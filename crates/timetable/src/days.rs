@@ -10,6 +10,7 @@ use jiff::civil::{Date, Weekday};
 
 use crate::as_text::serde_as_text;
 use crate::refusal::{Refusal, quoted};
+use lanradio_core::wording::check_length;
 
 /// The day types that every site has.
 pub const BUILT_IN_DAY_TYPES: [&str; 4] = ["normal", "short", "exam", "holiday"];
@@ -68,7 +69,7 @@ pub fn parse_date(text: &str) -> Result<Date, Refusal> {
     date()
         .filter(|date| YEARS.contains(&date.year()))
         .ok_or_else(|| {
-            Refusal::Invalid(format!(
+            Refusal::invalid(format!(
                 "{} is not a date; write it like 2027-12-24",
                 quoted(text)
             ))
@@ -107,8 +108,8 @@ impl FromStr for DayType {
 
     fn from_str(text: &str) -> Result<DayType, Refusal> {
         let name = text.trim().to_lowercase();
-        let is_word = name.len() <= MAX_TYPE_BYTES
-            && name.starts_with(char::is_alphanumeric)
+        check_length("the day type", &name, MAX_TYPE_BYTES).map_err(Refusal::invalid)?;
+        let is_word = name.starts_with(char::is_alphanumeric)
             && name.ends_with(char::is_alphanumeric)
             && name
                 .chars()
@@ -121,8 +122,8 @@ impl FromStr for DayType {
         if is_word && !is_taken {
             Ok(DayType(name))
         } else {
-            Err(Refusal::Invalid(format!(
-                "{} cannot name a day type; use one word of up to {MAX_TYPE_BYTES} bytes, such as short, exam or holiday",
+            Err(Refusal::invalid(format!(
+                "{} cannot name a day type; use one word, such as short, exam or holiday",
                 quoted(text)
             )))
         }
@@ -206,7 +207,7 @@ impl FromStr for Days {
         let (first, last) = text.split_once("..").unwrap_or((&text, &text));
         match (parse_date(first)?, parse_date(last)?) {
             (first, last) if first <= last => Ok(Days::Dates(first, last)),
-            (first, last) => Err(Refusal::Invalid(format!(
+            (first, last) => Err(Refusal::invalid(format!(
                 "{last} is before {first}; write the earlier date first"
             ))),
         }
@@ -274,7 +275,7 @@ impl FromStr for Weekdays {
             .split([',', ' '])
             .try_fold(0, |all, part| Some(all | bits(part)?));
         all.map(Weekdays).ok_or_else(|| {
-            Refusal::Invalid(format!(
+            Refusal::invalid(format!(
                 "cannot read the days {}; write them like mon-fri, sat,sun, daily or 2027-12-24",
                 quoted(text)
             ))

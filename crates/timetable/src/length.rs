@@ -23,7 +23,7 @@ impl FromStr for Length {
         let length = parsed.and_then(|length| Duration::try_from(length).ok());
         let whole = length.filter(|length| length.subsec_nanos() == 0);
         whole.map(Length).ok_or_else(|| {
-            Refusal::Invalid(format!(
+            Refusal::invalid(format!(
                 "{} is not a length of time; write it with a unit, like 45s, 30m or 1h30m",
                 quoted(text)
             ))

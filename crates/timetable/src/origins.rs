@@ -123,7 +123,7 @@ impl FromStr for Mapping {
 
     fn from_str(text: &str) -> Result<Mapping, Refusal> {
         let (title, choice) = text.rsplit_once('=').ok_or_else(|| {
-            Refusal::Invalid("map a title as TITLE=TYPE, as in \"Early dismissal=short\"".into())
+            Refusal::invalid("map a title as TITLE=TYPE, as in \"Early dismissal=short\"")
         })?;
         let choice = (!choice.trim().is_empty()).then(|| choice.parse());
         Ok(Mapping {

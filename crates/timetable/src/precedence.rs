@@ -154,7 +154,7 @@ impl Notes {
         });
         let kept = (!self.kept.is_empty()).then(|| {
             let days = listed(self.kept);
-            format!("these days already have another type, and keep it: {days}; lanradio schedule day changes that")
+            format!("these days already have another type, and keep it: {days}; edit those special days to change that")
         });
         inside.chain(cut).chain(kept).collect()
     }

@@ -1,15 +1,19 @@
 //! The reasons why a rule or an edit of the timetable is refused.
 
+use std::fmt::Display;
+
+use lanradio_core::wording::Wording;
+
 /// Why a rule or an edit is refused. The message includes the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Refusal {
     #[error("{0}")]
-    Invalid(String),
+    Invalid(Wording),
     #[error("{0}")]
-    NotFound(String),
+    NotFound(Wording),
     #[error("{0}")]
-    Full(String),
+    Full(Wording),
 }
 
 /// A user's text in quotation marks, short enough for a message.
@@ -31,10 +35,29 @@ pub(crate) fn listing(heading: &str, mut names: impl Iterator<Item = String>) ->
 }
 
 impl Refusal {
+    pub(crate) fn invalid(why: impl Into<Wording>) -> Refusal {
+        Refusal::Invalid(why.into())
+    }
+
+    pub(crate) fn not_found(why: impl Into<Wording>) -> Refusal {
+        Refusal::NotFound(why.into())
+    }
+
+    pub(crate) fn full(why: impl Into<Wording>) -> Refusal {
+        Refusal::Full(why.into())
+    }
+
+    /// The refusal of an id that no rule has.
+    pub fn no_such_rule(id: impl Display) -> Refusal {
+        Refusal::NotFound(Wording::with_command(
+            "there is no rule with that id",
+            format!("; compare {id} with the list of lanradio schedule"),
+        ))
+    }
+
     pub(crate) fn rule_too_long() -> Refusal {
-        Refusal::Invalid(
-            "this rule is too long; shorten its label, or divide its rooms among several rules"
-                .into(),
+        Refusal::invalid(
+            "this rule is too long; shorten its label, or divide its rooms among several rules",
         )
     }
 }

@@ -218,13 +218,11 @@ pub enum Refusal {
     #[n(4)]
     NoAnswer,
     /// The cache cannot hold the song up to that position.
-    #[error(
-        "the sender cannot encode that far ahead; seek in smaller steps, or give it a larger --cache"
-    )]
+    #[error("the sender cannot encode that far ahead; seek in smaller steps")]
     #[n(5)]
     NotReady,
     /// Live sound is on air, and takes precedence over the queue.
-    #[error("live sound is on air; skip it first (lanradio next)")]
+    #[error("live sound is on air; skip it first")]
     #[n(6)]
     Live,
     /// The queue of announcements is full.

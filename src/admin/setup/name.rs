@@ -4,6 +4,7 @@ use super::dialogue::{Answers, Dialogue};
 use super::locks::{Lock, NAME};
 use super::machine::Machine;
 use crate::base::error::AppError;
+use lanradio_core::wording::check_line;
 use lanradio_sys::host::{MAX_NAME_BYTES, node_name};
 use lanradio_wire::directory::is_same_name;
 
@@ -54,9 +55,8 @@ fn ask(present: &str, user: &mut dyn Dialogue) -> Result<String, AppError> {
         if node_name(&name) == name {
             return Ok(name);
         }
-        user.say(&format!(
-            "Use a name of at most {MAX_NAME_BYTES} bytes, without control characters."
-        ));
+        let why = check_line("That name", &name, MAX_NAME_BYTES).err();
+        user.say(&format!("{}.", why.unwrap_or("Enter a name".into())));
     }
 }
 

@@ -12,8 +12,8 @@ use tokio::task::yield_now;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::json_list::JsonList;
-use crate::api::plain::without_commands;
 use lanradio_core::site::Refusal;
+use lanradio_core::wording::Wording;
 
 pub(crate) const BLOCKS: &str = "application/octet-stream";
 pub(crate) const JSON: &str = "application/json";
@@ -38,16 +38,16 @@ pub(crate) struct ErrorBody<'a> {
     side_effects: Option<&'a [String]>,
     /// If `error` names a command or a flag: the sentence without it, for a reader who has no terminal.
     #[serde(skip_serializing_if = "Option::is_none")]
-    plain: Option<String>,
+    plain: Option<&'a str>,
 }
 
 impl<'a> ErrorBody<'a> {
-    fn new(code: ErrorCode, why: &'a str) -> ErrorBody<'a> {
+    fn new(code: ErrorCode, why: &'a Wording) -> ErrorBody<'a> {
         ErrorBody {
             error: why,
             code,
             side_effects: None,
-            plain: without_commands(why).filter(|plain| !plain.is_empty()),
+            plain: Some(why.plain()).filter(|plain| *plain != &**why),
         }
     }
 }
@@ -58,7 +58,7 @@ impl IntoResponse for RequestError {
             RequestError::Site(Refusal::SideEffects(sentences)) => Some(&sentences[..]),
             _ => None,
         };
-        let why = self.to_string();
+        let why = self.wording();
         let body = ErrorBody {
             side_effects,
             ..ErrorBody::new(self.code(), &why)
@@ -68,7 +68,7 @@ impl IntoResponse for RequestError {
 }
 
 /// An error response.
-pub(crate) fn refused(code: ErrorCode, why: &str) -> Response {
+pub(crate) fn refused(code: ErrorCode, why: impl Into<Wording>) -> Response {
     (status_of(code), content(JSON, error_json(code, why))).into_response()
 }
 
@@ -77,8 +77,8 @@ fn status_of(code: ErrorCode) -> StatusCode {
 }
 
 /// The body of an error response.
-pub(crate) fn error_json(code: ErrorCode, why: &str) -> String {
-    serde_json::to_string(&ErrorBody::new(code, why)).unwrap_or_default()
+pub(crate) fn error_json(code: ErrorCode, why: impl Into<Wording>) -> String {
+    serde_json::to_string(&ErrorBody::new(code, &why.into())).unwrap_or_default()
 }
 
 pub(crate) fn content(kind: &'static str, body: impl Into<Body>) -> Response {

@@ -6,6 +6,7 @@ use crate::reporting::notice::Notice;
 use crate::sources::voice::Voice;
 use lanradio_core::clips::{Audience, Clips, Receipt};
 use lanradio_core::station::mix::MAX_VOICE_FRAMES;
+use lanradio_core::wording::Wording;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FRAME, TrackId};
@@ -19,7 +20,7 @@ pub(crate) struct Outgoing {
     frames: u64,
     is_complete: bool,
     /// The warnings that have been returned already.
-    warned: Vec<String>,
+    warned: Vec<Wording>,
 }
 
 impl Outgoing {
@@ -85,10 +86,9 @@ impl Outgoing {
     }
 
     /// Returns the new warnings about speakers that do not play the clip.
-    pub(crate) fn take_warnings(&mut self, receipts: &[Receipt]) -> Vec<String> {
-        let all = self.audience.warnings(receipts);
-        let all = all.iter().map(|text| sanitize(text));
-        let new: Vec<String> = all.filter(|text| !self.warned.contains(text)).collect();
+    pub(crate) fn take_warnings(&mut self, receipts: &[Receipt]) -> Vec<Wording> {
+        let mut new = warnings(&self.audience, receipts);
+        new.retain(|text| !self.warned.contains(text));
         self.warned.extend(new.iter().cloned());
         new
     }
@@ -104,11 +104,14 @@ impl Outgoing {
         let failure = match (&played[..], &missed[..]) {
             _ if is_cancelled => Some("the announcement was cancelled".into()),
             _ if verdict.is_success => None,
-            ([], []) => Some(
-                "no room has heard the announcement; run lanradio listen in a room, or lanradio rooms to see which are off".into(),
-            ),
+            ([], []) => {
+                Some("no room has heard the announcement; switch on a room's computer".into())
+            }
             ([], _) => Some("no room has heard the announcement".into()),
-            _ => Some(format!("the announcement did not play in {}", missed.join(", "))),
+            _ => Some(format!(
+                "the announcement did not play in {}",
+                missed.join(", ")
+            )),
         };
         let notice = Notice::Announced {
             id: self.id,
@@ -118,6 +121,12 @@ impl Outgoing {
         };
         (notice, failure)
     }
+}
+
+/// The warnings about speakers that do not play a clip, safe to print.
+pub(crate) fn warnings(audience: &Audience, receipts: &[Receipt]) -> Vec<Wording> {
+    let all = audience.warnings(receipts);
+    all.iter().map(|text| text.map(sanitize)).collect()
 }
 
 /// Makes the names that other nodes have given themselves safe to print.

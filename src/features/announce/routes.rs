@@ -88,7 +88,7 @@ async fn announce(
     }
     match accept(&client, &query, parameters, &headers, &mut pieces).await {
         Ok(mut progress) => match progress.recv().await {
-            Some(Progress::Failed { error }) => refused(ErrorCode::UploadRefused, &error),
+            Some(Progress::Failed { error }) => refused(ErrorCode::UploadRefused, error),
             Some(accepted) => json(&accepted),
             None => refused(
                 ErrorCode::Unavailable,

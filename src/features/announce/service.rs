@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use super::outgoing::{Outgoing, sanitized};
+use super::outgoing::{self, Outgoing, sanitized};
 use super::request::{AddClip, ClipCall};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
@@ -20,6 +20,7 @@ use lanradio_core::clips::{self, Audience, Clips, Peer, Playback, Receipt, RoomE
 use lanradio_core::site::{Destination, Site};
 use lanradio_core::station::mix::MAX_VOICES;
 use lanradio_core::station::random::Random;
+use lanradio_core::wording::Wording;
 use lanradio_wire::command::Refusal;
 use lanradio_wire::site::clip::{Message, Outcome};
 use lanradio_wire::time::Instant;
@@ -306,11 +307,12 @@ impl AnnounceService {
         if let Some((_, reply)) = one.upload.take() {
             let audience = &one.outgoing.audience;
             let rooms = sanitized(&audience.reached(failed));
-            let warnings = sanitized(&audience.warnings(failed));
+            let warnings = outgoing::warnings(audience, failed);
             if rooms.is_empty() {
+                let why = Wording::join(&warnings, "; ");
                 reply.fail(format!(
                     "no room can play the announcement; {}",
-                    warnings.join("; ")
+                    why.plain()
                 ));
                 return;
             }
@@ -337,10 +339,13 @@ impl AnnounceService {
         let warnings = one.outgoing.take_warnings(receipts);
         let (notice, failure) = one.outgoing.conclude(receipts, is_cancelled);
         if let (Some((_, reply)), Some(failure)) = (&one.upload, failure) {
-            reply.fail([&[failure], &warnings[..]].concat().join("; "));
+            reply.fail(Wording::join(&[&[failure.into()], &warnings[..]].concat(), "; ").plain());
         }
-        self.notices
-            .extend(warnings.into_iter().map(Notice::Warning));
+        self.notices.extend(
+            warnings
+                .iter()
+                .map(|text| Notice::Warning(text.to_string())),
+        );
         self.notices.push_back(notice);
     }
 }
@@ -351,11 +356,12 @@ impl Uploaded {
         let Some(reply) = self.test.take() else {
             return;
         };
-        match sanitized(&self.outgoing.audience.warnings(receipts))[..] {
+        match outgoing::warnings(&self.outgoing.audience, receipts)[..] {
             [] => reply.send(Ok(())),
-            ref troubles => {
-                reply.refuse(RequestError::new(ErrorCode::Conflict, troubles.join(". ")))
-            }
+            ref troubles => reply.refuse(RequestError::new(
+                ErrorCode::Conflict,
+                Wording::join(troubles, ". "),
+            )),
         }
     }
 }

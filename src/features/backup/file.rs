@@ -95,21 +95,17 @@ struct Reading {
 /// Why a backup cannot be restored.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BackupError {
-    #[error("this is not a backup of a site: {0}; use a file from lanradio site export")]
+    #[error("this is not a backup of a site: {0}; use a file that lanradio has exported")]
     Malformed(#[from] serde_json::Error),
     #[error("this file is empty; choose the backup again, or make a new one")]
     Empty,
     #[error("this backup comes from a newer lanradio; update this computer")]
     Newer,
-    #[error("this is larger than any backup; use a file from lanradio site export")]
+    #[error("this is larger than any backup; use a file that lanradio has exported")]
     TooLarge,
-    #[error(
-        "a name or value in the table {0} is too long; compare it with the output of lanradio site export"
-    )]
+    #[error("a name or value in the table {0} is too long; compare it with a new backup")]
     TooLong(String),
-    #[error(
-        "the row {row} of the table {table} is invalid; compare it with the output of lanradio site export"
-    )]
+    #[error("the row {row} of the table {table} is invalid; compare it with a new backup")]
     Invalid { table: String, row: String },
 }
 

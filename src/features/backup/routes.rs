@@ -102,7 +102,7 @@ async fn export(
     Query(query): Query<ExportQuery>,
     Extension(library): Extension<SiteLibrary>,
 ) -> HttpResult {
-    let why = "a backup has the radios' addresses, which only staff may see; run lanradio site export on a computer of the site";
+    let why = "a backup has the radios' addresses, which only staff may see; make it on a computer of the site";
     client.require_staff(why).await?;
     let sounds = sounds_of(&client).await?;
     let values = client

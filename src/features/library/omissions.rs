@@ -171,14 +171,14 @@ impl Reason {
             }
             Reason::NeedsFfmpeg => "install ffmpeg on that computer",
             Reason::Protected => "replace such files with unprotected copies, or remove them",
-            Reason::BadLink => "remove such links, and offer their targets with another --library",
+            Reason::BadLink => "remove such links, and offer their targets as folders of their own",
             Reason::PathTooLong => "move such files into a higher folder",
             Reason::TooManySongs => "offer its subfolders separately",
             Reason::PlaylistTooLarge => {
                 "shorten or remove some playlists, or put them into the offered folder that has their songs"
             }
             Reason::OnlyOnline => "right-click the folder, and choose Always keep on this device",
-            Reason::Other => "run lanradio library on that computer",
+            Reason::Other => "update this computer to see why",
         }
     }
 }

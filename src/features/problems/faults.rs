@@ -3,6 +3,7 @@
 use crate::network::transport::other_protocols::Age;
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, View};
+use lanradio_core::wording::Wording;
 use lanradio_wire::site::{Cause, Presence};
 
 /// Adds the conditions of these faults. What a leader reports about a listener is left out if the list already has that room.
@@ -45,14 +46,14 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
     let Reported { node, fault, .. } = reported;
     let name = &node.name;
     let subject = &fault.subject;
-    let of_room = |code, text: String, remedy: &str| {
+    let of_room = |code, text: String, remedy: Wording| {
         let speaker = node.speaker.map(|speaker| speaker.id.to_string());
         Condition::new(code, text, remedy)
             .in_room(name)
             .about(speaker.unwrap_or_default())
     };
     let of_computer =
-        |code, text: String, remedy| Condition::new(code, text, remedy).on_computer(name);
+        |code, text: String, remedy: &str| Condition::new(code, text, remedy).on_computer(name);
     let of_disk = |code, state, remedy| {
         let text =
             format!("the disk of {name} {state}, so a restart loses its latest settings and songs");
@@ -62,62 +63,62 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::DeviceRecorded => of_room(
             Code::NoDevice,
             format!("{name} is silent while its computer sends what it plays"),
-            "stop that send, or choose another sound device for the room",
+            "stop that send, or choose another sound device for the room".into(),
         ),
         Cause::NoDevice => of_room(
             Code::NoDevice,
             format!("{name} has no loudspeaker"),
-            "plug it in, or choose another",
+            "plug it in, or choose another".into(),
         ),
         Cause::AmplifierFails => of_room(
             Code::AmplifierFailing,
             format!("{name} cannot switch its amplifier {subject}"),
-            "switch it by hand, and see the log of that computer for the reason",
+            "switch it by hand, and see the log of that computer for the reason".into(),
         ),
         Cause::NoSignal => of_room(
             Code::NoSignal,
             format!("{name} is silent, because the music does not reach it"),
-            "check its network and its firewall, or run lanradio doctor there",
+            Wording::with_command("check its network and its firewall", ", or run lanradio doctor there"),
         ),
         Cause::LeftMuted => of_room(
             Code::RoomMuted,
             format!("{name} is muted or at 0 %, and has missed a bell or the start of its music"),
-            "turn it up on the web page or with lanradio volume",
+            Wording::with_command("turn it up", " on the web page or with lanradio volume"),
         ),
         Cause::SinkMuted => of_room(
             Code::OutputMuted,
             format!("{name} is silent, because its computer's sound is muted"),
-            "turn it up in the sound settings of that computer",
+            "turn it up in the sound settings of that computer".into(),
         ),
         Cause::StreamMuted => of_room(
             Code::OutputMuted,
             format!("{name} is silent, because lanradio is muted in its computer's mixer"),
-            "turn lanradio up among the applications in the sound settings of that computer",
+            "turn lanradio up among the applications in the sound settings of that computer".into(),
         ),
         Cause::SlowDevice => of_room(
             Code::OutOfStep,
             format!("{name} plays late, because the buffer is too short for its loudspeaker's latency"),
-            &format!("use --buffer {subject} where the music is sent, or use a loudspeaker with less latency"),
+            Wording::with_command("use a loudspeaker with less latency", format!(", or use --buffer {subject} where the music is sent")),
         ),
         Cause::OwnBuffer => of_room(
             Code::OutOfStep,
             format!("{name} plays after the other rooms, because it has a buffer of its own"),
-            &format!("remove that setting; if the room needs it, use --buffer {subject} where the music is sent instead"),
+            Wording::with_command("remove that setting", format!("; if the room needs it, use --buffer {subject} where the music is sent instead")),
         ),
         Cause::ClockUncertain => of_room(
             Code::OutOfStep,
             format!("{name} may be out of step, because its network is too busy to keep its clock right"),
-            "stop large downloads, and use a cable or move it closer to the Wi-Fi",
+            "stop large downloads, and use a cable or move it closer to the Wi-Fi".into(),
         ),
         Cause::DeviceDropouts => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound, although all of the music reaches it"),
-            "check its sound device, and that its computer is not overloaded",
+            "check its sound device, and that its computer is not overloaded".into(),
         ),
         Cause::Dropouts => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound"),
-            "use a cable or move it closer to the Wi-Fi, and check that its computer is not overloaded",
+            "use a cable or move it closer to the Wi-Fi, and check that its computer is not overloaded".into(),
         ),
         Cause::RadioUnreachable => of_station(
             Code::RadioUnreachable,
@@ -143,24 +144,24 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         .urgent_if(fault.cause == Cause::AllSongsUnavailable),
         Cause::NoQuorum => {
             let text = format!("{name} is silent, because it reaches too few nodes for the station's quorum");
-            let remedy = "reconnect or start the other nodes; each running send or listen counts towards --quorum";
+            let remedy = Wording::with_command("reconnect or start the other nodes", "; each running send or listen counts towards --quorum");
             let condition = match node.speaker {
                 Some(_) => of_room(Code::NoQuorum, text, remedy),
-                None => of_computer(Code::NoQuorum, text, remedy),
+                None => Condition::new(Code::NoQuorum, text, remedy).on_computer(name),
             };
             condition.on_station(node.station.as_deref().unwrap_or_default())
         }
         Cause::QuorumTooLow => of_station(
             Code::QuorumTooLow,
             "both sides of a split network could play, because the quorum is not more than half of the nodes",
-            &format!("run lanradio stop, and send again with --quorum {subject}; each running send or listen counts as a node"),
+            Wording::with_command("", format!("run lanradio stop, and send again with --quorum {subject}; each running send or listen counts as a node")),
             node,
             view,
         ),
         Cause::StationDiffers => of_computer(
             Code::SettingIgnored,
             format!("{subject} of {name} has no effect, because its station is set otherwise"),
-            "remove it, or give all computers the same value; then run lanradio stop, and send again",
+            "remove it, or give all computers the same value; then stop the music, and send it again",
         ),
         Cause::ListenerSetting => of_computer(
             Code::SettingIgnored,
@@ -213,12 +214,12 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::SiteGivenUp => Condition::new(
 Code::SiteGivenUp,
 format!("{name} has joined this site, and has left its former rules and settings in backups/{subject} in its state directory"),
-"if this site is to have them, including those settings, run lanradio site import with that file there",
+Wording::with_command("", "if this site is to have them, including those settings, run lanradio site import with that file there"),
 ).on_computer(name),
 Cause::ListenerLost => Condition::new(
             Code::RoomOffline,
             format!("{subject} is offline"),
-            "check its power and its network; if it is gone for good, dismiss it on the web page or with lanradio dismiss",
+            Wording::with_command("check its power and its network; if it is gone for good, dismiss it", " on the web page or with lanradio dismiss"),
         )
         .in_room(subject)
         // It is not resident, so it may be a laptop that has gone home.
@@ -226,7 +227,7 @@ Cause::ListenerLost => Condition::new(
         Cause::ListenerSilent => Condition::new(
             Code::NoSignal,
             format!("{subject} is silent"),
-            "check its loudspeaker and its network, or run lanradio doctor there",
+            Wording::with_command("check its loudspeaker and its network", ", or run lanradio doctor there"),
         )
         .in_room(subject),
         Cause::OlderProtocol => other_protocol(subject, Age::Older),
@@ -251,7 +252,13 @@ fn other_protocol(address: &str, age: Age) -> Condition {
 }
 
 /// A condition of the station of `node`. Its text names the rooms that suffer from it.
-fn of_station(code: Code, what: &str, remedy: &str, node: &Presence, view: &View) -> Condition {
+fn of_station(
+    code: Code,
+    what: &str,
+    remedy: impl Into<Wording>,
+    node: &Presence,
+    view: &View,
+) -> Condition {
     let station = node.station.as_deref().unwrap_or_default();
     let text = match list(view.rooms_on(station).map(Room::name)) {
         Some(rooms) => format!("in {rooms}, {what}"),

@@ -7,6 +7,7 @@ use crate::features::library::upload_folder::LISTED_IN;
 use crate::reporting::monitor::problem::{Code, Condition};
 use lanradio_catalog::SongId;
 use lanradio_core::site::Saved;
+use lanradio_core::wording::Wording;
 
 pub(super) fn conditions(library: &SiteLibrary, saved: &Saved) -> Vec<Condition> {
     let snapshot = library.snapshot();
@@ -45,7 +46,7 @@ fn away(snapshot: &Snapshot) -> Vec<Condition> {
         Condition::new(
             Code::FolderUnavailable,
             format!("the music folder {folder} of {computer} is unavailable"),
-            "check that computer and its disk or share; if the folder is gone for good, remove it on the web page or with lanradio library forget",
+            Wording::with_command("check that computer and its disk or share; if the folder is gone for good, remove it", " on the web page or with lanradio library forget"),
         )
         .on_computer(computer)
         .about(format!("{:016x}", listing.id.0))
@@ -67,7 +68,10 @@ fn left_out(listing: &Listing, omission: &Omission) -> Condition {
             "the library leaves out {names} in the music folder {folder} of {computer} ({})",
             reason.cause()
         ),
-        format!("{}; lanradio library shows the paths", reason.remedy()),
+        Wording::with_command(
+            format!("{}", reason.remedy()),
+            "; lanradio library shows the paths",
+        ),
     )
     .on_computer(computer)
     .about(format!("{} {reason:?}", listing.id))
@@ -92,7 +96,10 @@ fn incomplete_playlists(snapshot: &Snapshot) -> Option<Condition> {
     let condition = Condition::new(
         Code::PlaylistIncomplete,
         format!("{which} entries that are not in the library"),
-        "correct or remove them in the file; lanradio playlist show NAME lists them",
+        Wording::with_command(
+            "correct or remove them in the file",
+            "; lanradio playlist show NAME lists them",
+        ),
     );
     Some(condition.about("playlists"))
 }
@@ -120,7 +127,10 @@ fn lost_songs(snapshot: &Snapshot, saved: &Saved) -> Option<Condition> {
             "the playlist {playlist} skips {}, which has left the library{others}",
             song.title
         ),
-        "bring the files back, or remove the songs on the web page or with lanradio playlist remove",
+        Wording::with_command(
+            "bring the files back, or remove the songs",
+            " on the web page or with lanradio playlist remove",
+        ),
     );
     Some(condition.about("saved"))
 }

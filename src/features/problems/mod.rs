@@ -182,12 +182,13 @@ fn conditions(
 fn own_warning(condition: Condition, name: &str, media_port: u16) -> Option<String> {
     match condition.code {
         Code::OutOfStep | Code::OutputMuted if condition.room.as_deref() == Some(name) => {
-            Some(condition.warning())
+            Some(condition.warning().to_string())
         }
         Code::NoConnection if condition.computer.as_deref() == Some(name) => Some(
             condition
                 .with_remedy(&firewall::advice(media_port))
-                .warning(),
+                .warning()
+                .to_string(),
         ),
         _ => None,
     }

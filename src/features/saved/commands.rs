@@ -171,7 +171,7 @@ pub(crate) fn protected(client: &mut CommandClient<'_>, address: &str) -> Result
         Some(keys) => Ok(logins::seal(address, &keys.first)),
         None if !logins::has_login(address) || client.keep_to_own_computer() => Ok(address.into()),
         None => Err(AppError::Refused(
-            Refusal::LoginWithoutPassphrase.to_string(),
+            Refusal::LoginWithoutPassphrase.wording().to_string(),
         )),
     }
 }

@@ -24,7 +24,7 @@ pub(crate) fn runs_node(caller: Caller, site: &Site) -> bool {
 pub(crate) fn refuse_addresses(call: &mut AnyCall) -> Result<(), RequestError> {
     if names_address(call) {
         Err(RequestError::Forbidden(
-            "only clients with the password can give addresses; lanradio qr shows it",
+            "only clients with the password can give addresses; sign in with it first",
         ))
     } else {
         Ok(())

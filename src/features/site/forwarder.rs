@@ -19,6 +19,7 @@ use crate::network::http_client::{FetchError, Fetched, Job, MAX_JOBS};
 use lanradio_core::site::{Neighbour, Refusal, Site};
 use lanradio_core::station::directory::{Directory, Listed};
 use lanradio_core::station::random::Random;
+use lanradio_core::wording::Wording;
 use lanradio_wire::at_port;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Playback, Presence};
@@ -363,8 +364,9 @@ fn locate(GetDevices(room): &mut GetDevices, site: &Site) -> Result<Option<Remot
         return Err(RequestError::new(ErrorCode::Conflict, why));
     };
     if node.addr.is_some() && node.http_port == 0 {
-        let why = format!(
-            "other computers cannot reach the API of {name}; ask on its own computer, or remove its --http"
+        let why = Wording::with_command(
+            format!("other computers cannot reach the API of {name}; ask on its own computer"),
+            ", or remove its --http",
         );
         return Err(RequestError::new(ErrorCode::Conflict, why));
     }

@@ -2,6 +2,7 @@
 
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Site, Symptom, View, logins};
+use lanradio_core::wording::Wording;
 use lanradio_wire::site::{Cause, Key};
 
 /// The resident speakers that are not running.
@@ -21,7 +22,10 @@ pub(crate) fn other_site(site: &Site) -> Option<Condition> {
     let text = format!(
         "another site is running on this network, on {names}; the two share no rules, settings or alarm"
     );
-    let remedy = "run lanradio site join on the computer that was brought here; it leaves its own rules and settings in a backup";
+    let remedy = Wording::with_command(
+        "",
+        "run lanradio site join on the computer that was brought here; it leaves its own rules and settings in a backup",
+    );
     Some(Condition::new(Code::OtherSite, text, remedy).about("site"))
 }
 
@@ -31,12 +35,15 @@ pub(crate) fn radio_logins(site: &Site) -> Vec<Condition> {
         let (state, remedy) = if logins::is_sealed(address) {
             (
                 "was saved under another passphrase",
-                "save the radio again with its whole address",
+                "save the radio again with its whole address".into(),
             )
         } else if site.keys().is_none() && logins::has_login(address) {
             (
                 "can be read by anybody on the network",
-                "give the site a passphrase with lanradio key, or remove the radio",
+                Wording::with_command(
+                    "remove the radio, or give the site a passphrase",
+                    " with lanradio key",
+                ),
             )
         } else {
             return None;
@@ -60,7 +67,10 @@ pub(crate) fn untrusted_clock() -> Condition {
     Condition::new(
         Code::ClockUntrusted,
         "no clock can be trusted, so the timetable does nothing",
-        "set the time on the web page or with lanradio schedule time, or give one computer NTP or a battery clock",
+        Wording::new(
+            "set the time on the web page or with lanradio schedule time, or give one computer NTP or a battery clock",
+            "set the time, or give one computer NTP or a battery clock",
+        ),
     )
 }
 
@@ -76,9 +86,12 @@ fn offline_speaker(room: &str, id: &str, has_other_speaker: bool) -> Condition {
     } else {
         format!("{room} is offline")
     };
-    let remedy = format!(
-        "check its power and its network. To replace its computer and keep its settings, set up a new one and name it \"{room}\". \
-         If it is no longer needed, remove it in the web page's settings or with lanradio rooms remove {id:.8}"
+    let remedy = Wording::with_command(
+        format!(
+            "check its power and its network. To replace its computer and keep its settings, set up a new one and name it \"{room}\". \
+         If it is no longer needed, remove it"
+        ),
+        format!(" in the web page's settings or with lanradio rooms remove {id:.8}"),
     );
     Condition::new(Code::RoomOffline, text, remedy)
         .in_room(room)

@@ -26,7 +26,7 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 const CANCELLED: &str = "the announcement was cancelled";
-const CUT_OFF: &str = "the announcement was cancelled, or its audio did not reach the station in time (lanradio doctor checks the network)";
+const CUT_OFF: &str = "the announcement was cancelled, or its audio did not reach the station in time; check the network";
 
 /// One announcement of this node, from its encoding until it has played or was cancelled.
 pub(crate) struct Announcement {

@@ -15,6 +15,7 @@ use crate::reporting::notice::Notice;
 use lanradio_core::site::{Edit, Settings, Site};
 use lanradio_core::station::Node;
 use lanradio_core::station::attendance::Attendance;
+use lanradio_core::wording::Wording;
 use lanradio_sys::host;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::VolumeChange;
@@ -112,7 +113,10 @@ pub(crate) fn volume_edit(
     };
     let speaker = speaker.ok_or(RequestError::NotARoom)?;
     if site.view().find_rooms(&speaker.to_string()).is_err() {
-        let why = "that room is not part of this computer's site; use its own computer, or see lanradio site join";
+        let why = Wording::with_command(
+            "that room is not part of this computer's site; use its own computer",
+            ", or see lanradio site join",
+        );
         return Err(RequestError::new(ErrorCode::NoSuchRoom, why));
     }
     Ok(Edit::Volume(speaker.to_string(), change))

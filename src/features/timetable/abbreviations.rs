@@ -4,6 +4,7 @@
 //! one has every bell an hour late from March to November.
 
 use crate::reporting::monitor::problem::{Code, Condition};
+use lanradio_core::wording::Wording;
 
 /// The likely zone, and the abbreviations that stand for it.
 const ZONES: [(&str, &[&str]); 14] = [
@@ -38,7 +39,10 @@ pub(crate) fn condition(name: &str) -> Option<Condition> {
         format!(
             "the time zone {name} has no summer time, so if your clocks change, the timetable is an hour late in summer"
         ),
-        format!("name the zone by a city, probably with lanradio schedule zone {likely}"),
+        Wording::with_command(
+            "name the zone by a city",
+            format!(", probably with lanradio schedule zone {likely}"),
+        ),
     ))
 }
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::abbreviations;
 use crate::api::error::{RequestError, invalid};
+use lanradio_core::wording::Wording;
 use lanradio_sys::terminal::sanitize;
 use lanradio_timetable::Timetable;
 use lanradio_timetable::states::MusicKind;
@@ -122,12 +123,15 @@ pub(crate) fn first_zone(client: Option<&str>) -> TimeZone {
 }
 
 /// The warning for a client whose zone a site without one cannot adopt.
-pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<String> {
+pub(crate) fn unadopted_zone(table: &Timetable, client: Option<&str>) -> Option<Wording> {
     let name = client.filter(|name| table.zone_name.is_none() && zone(name).is_err())?;
     let name = sanitize(name);
     let adopted = first_zone(None);
     let adopted = adopted.iana_name().unwrap_or("UTC");
-    Some(format!(
-        "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab, or with lanradio schedule zone"
+    Some(Wording::with_command(
+        format!(
+            "your time zone, {name}, is unknown here, so the timetable uses {adopted}; choose the right one on the Timetable tab"
+        ),
+        ", or with lanradio schedule zone",
     ))
 }

@@ -7,6 +7,7 @@ use super::situation::Situation;
 use crate::features::site::problems::untrusted_clock;
 use crate::reporting::monitor::problem::{Code, Condition, list};
 use lanradio_core::site::{Reported, Room, SpeakerView, View};
+use lanradio_core::wording::Wording;
 use lanradio_timetable::bells::RungEarly;
 use lanradio_timetable::states::MusicKind;
 use lanradio_timetable::{Action, Alarm, Rule, RuleId, Timetable};
@@ -44,7 +45,10 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
             Condition::new(
                 Code::CannotRing,
                 format!("this computer does not know the time zone {zone}, so nothing rings here"),
-                "update lanradio, or choose another with lanradio schedule zone",
+                Wording::with_command(
+                    "update lanradio, or choose another",
+                    " with lanradio schedule zone",
+                ),
             )
         }),
         table
@@ -73,7 +77,10 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
             Condition::new(
                 Code::RuleUnheard,
                 format!("no room is on the station {names} yet, which the timetable names"),
-                "move a room there on the web page or with lanradio tune",
+                Wording::with_command(
+                    "move a room there",
+                    " on the web page or with lanradio tune",
+                ),
             )
             .about("stations")
             .urgent_if(
@@ -86,7 +93,10 @@ pub(crate) fn of_rules(situation: &Situation, rules: &[&Rule]) -> Vec<Condition>
             Condition::new(
                 Code::CannotRing,
                 format!("the site has no sound named {names}, so the built-in bell rings instead"),
-                "add it on the web page or with lanradio schedule sound add FILE",
+                Wording::with_command(
+                    "add it",
+                    " on the web page or with lanradio schedule sound add FILE",
+                ),
             )
         }),
     ];
@@ -127,7 +137,10 @@ pub(crate) fn of_held_alarm(alarm: &Alarm) -> Condition {
             "a computer has come back with an old alarm ({}), which the other rooms do not sound",
             alarm.sound
         ),
-        "end it with lanradio alarm --clear, or start the alarm again if it is real",
+        Wording::with_command(
+            "start the alarm again if it is real, or else end it",
+            " with lanradio alarm --clear",
+        ),
     )
 }
 
@@ -152,7 +165,10 @@ pub(crate) fn of_early_bells(
         "the bell of {} has already rung in {rooms}, {when}, while the time was ahead, and will not ring again{later}",
         local(due)
     );
-    let remedy = "ring it by hand when it is due, on the web page or with lanradio schedule try";
+    let remedy = Wording::with_command(
+        "ring it by hand when it is due",
+        ", on the web page or with lanradio schedule try",
+    );
     Some(Condition::new(Code::BellRangEarly, text, remedy).about(due.to_string()))
 }
 
@@ -231,12 +247,15 @@ fn of_silenced_rooms(situation: &Situation) -> impl Iterator<Item = Condition> {
         let (text, remedy) = if is_limited_to_zero(speaker, view) {
             (
                 format!("{name} cannot sound a bell or the alarm, because its volume limit is 0"),
-                "raise that limit on its computer",
+                "raise that limit on its computer".into(),
             )
         } else if has_bells(speaker) {
             (
                 format!("{name} cannot sound its bells, because the site's volume limit is 0"),
-                "raise that limit in the web page's settings or with lanradio site max-volume",
+                Wording::with_command(
+                    "raise that limit",
+                    " in the web page's settings or with lanradio site max-volume",
+                ),
             )
         } else {
             return None;

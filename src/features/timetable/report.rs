@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::problems;
 use super::situation::Situation;
-use crate::api::plain::without_commands;
 pub use crate::features::site::report::timetable::{Alarm, Summary, Trust};
-use crate::reporting::monitor::problem::{Condition, Problem};
+use crate::reporting::monitor::problem::Problem;
+use lanradio_core::wording::Wording;
 use lanradio_timetable::{self as timetable, Action, BUILT_IN_SOUNDS, Occurrence, Timetable};
 use lanradio_wire::ids::FRAME_MICROS;
 use lanradio_wire::site::time::Source;
@@ -204,9 +204,9 @@ pub(crate) struct Done {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) replaced: bool,
     /// Sentences about what will not work, such as the rooms in which the alarm cannot sound.
-    #[serde(flatten, with = "crate::api::plain::warnings")]
-    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
-    pub(crate) warnings: Vec<String>,
+    #[serde(flatten, with = "crate::api::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::warnings::Warnings"))]
+    pub(crate) warnings: Vec<Wording>,
     /// The ids of the added or changed rules, including those that the timetable had already.
     pub(crate) rules: Vec<String>,
     /// How many rules or special days are new.
@@ -250,8 +250,7 @@ impl Report {
             alarm_warnings: table
                 .held_alarm
                 .iter()
-                .map(|alarm| problems::of_held_alarm(alarm).warning())
-                .map(|warning| without_commands(&warning).unwrap_or(warning))
+                .map(|alarm| problems::of_held_alarm(alarm).warning().plain().into())
                 .chain(problems::of_alarm(&situation.view))
                 .collect(),
             rules: table.rules.iter().map(Rule::new).collect(),
@@ -273,7 +272,7 @@ impl Report {
             sounds: sounds(table),
             warnings: problems::of_timetable(situation)
                 .iter()
-                .map(Condition::warning)
+                .map(|condition| condition.warning().to_string())
                 .collect(),
             problems: Vec::new(),
         }
@@ -428,9 +427,9 @@ pub struct Log {
     /// The bells, the newest first.
     pub(crate) bells: Vec<Bell>,
     /// Sentences that name the rooms whose logs are missing.
-    #[serde(flatten, with = "crate::api::plain::warnings")]
-    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
-    pub(crate) warnings: Vec<String>,
+    #[serde(flatten, with = "crate::api::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::warnings::Warnings"))]
+    pub(crate) warnings: Vec<Wording>,
 }
 
 /// A bell that was due, and its outcome in each room.

@@ -14,6 +14,7 @@ use crate::api::request::Request;
 use crate::features::library::request::Added;
 use crate::sources::upload::spool::Spool;
 use lanradio_core::site::{ChangeId, Guard};
+use lanradio_core::wording::Wording;
 use lanradio_timetable::bells::Entry;
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::{Edit, Rule, RuleId, SoundId, Timetable};
@@ -103,7 +104,7 @@ pub enum Trial {
         /// The rooms in which it rings.
         rooms: Vec<String>,
         /// Sentences about the addressed rooms in which it does not.
-        warnings: Vec<String>,
+        warnings: Vec<Wording>,
     },
     /// The music has replaced the queue.
     Music(Added),
@@ -128,9 +129,9 @@ pub struct TimeSet {
     /// Always true.
     pub(crate) done: bool,
     /// Sentences about the site's clocks.
-    #[serde(flatten, with = "crate::api::plain::warnings")]
-    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
-    pub(crate) warnings: Vec<String>,
+    #[serde(flatten, with = "crate::api::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::warnings::Warnings"))]
+    pub(crate) warnings: Vec<Wording>,
     /// Whether lanradio runs on the client's computer, and does not trust that computer's clock.
     pub(crate) client_clock_untrusted: bool,
 }

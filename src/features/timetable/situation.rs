@@ -9,6 +9,7 @@ use jiff::tz::TimeZone;
 
 use crate::reporting::monitor::problem::Condition;
 use lanradio_core::site::{Confirmation, View};
+use lanradio_core::wording::Wording;
 use lanradio_timetable::{RuleId, Timetable};
 use lanradio_wire::site::time::Source;
 
@@ -41,7 +42,7 @@ pub struct Edited {
     /// The number of removed rules.
     pub removed: usize,
     /// Warnings about the edit's music, and about rules that it has enabled.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Wording>,
 }
 
 /// An edit that the site has confirmed.

@@ -93,7 +93,7 @@ impl<'a> CommandClient<'a> {
     }
 
     /// Shows a node's warnings.
-    pub(crate) fn warn_of(&mut self, warnings: &[String]) {
+    pub(crate) fn warn_of(&mut self, warnings: &[impl std::ops::Deref<Target = str>]) {
         for warning in warnings {
             self.console.warn(&sanitize(warning));
         }

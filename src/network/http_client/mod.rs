@@ -19,6 +19,7 @@ use crate::base::key::passphrase::Passphrase;
 use connection::Route;
 use exchange::{Response, exchange};
 use lanradio_core::station::replication::Transfer;
+use lanradio_core::wording::Wording;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::wait::Waker;
 use lanradio_sys::{random, thread};
@@ -43,6 +44,7 @@ pub(crate) const MAX_JOBS: usize = 16;
 #[derive(serde::Deserialize)]
 struct ErrorBody {
     error: String,
+    plain: Option<String>,
     /// Not an [`ErrorCode`], so that an unknown code does not hide the message.
     #[serde(default)]
     code: serde_json::Value,
@@ -123,7 +125,7 @@ pub enum FetchError {
         /// The error's code, unless the response is not lanradio's.
         code: Option<ErrorCode>,
         /// The server's error message.
-        why: String,
+        why: Wording,
     },
     /// The response exceeded the job's size limit.
     #[error("{addr} sent more than {limit_bytes} bytes for {path}")]
@@ -154,7 +156,8 @@ impl FetchError {
     /// The cause alone, without the address and the path.
     pub fn why(&self) -> &str {
         match self {
-            FetchError::Failed { why, .. } | FetchError::Refused { why, .. } => why,
+            FetchError::Failed { why, .. } => why,
+            FetchError::Refused { why, .. } => why,
             FetchError::TooLong { .. } => "the response is too long",
         }
     }
@@ -376,7 +379,10 @@ impl Job {
     /// The error for a response with this status and body.
     pub(crate) fn refused(&self, status: u16, body: &[u8]) -> FetchError {
         let (code, why) = match serde_json::from_slice(body) {
-            Ok(ErrorBody { error, code }) => (serde_json::from_value(code).ok(), error),
+            Ok(ErrorBody { error, plain, code }) => {
+                let why = Wording::new(&error, plain.as_ref().unwrap_or(&error));
+                (serde_json::from_value(code).ok(), why)
+            }
             Err(_) => (None, "no reason given".into()),
         };
         FetchError::Refused {

@@ -6,9 +6,11 @@ use crossbeam_channel::{Sender, bounded};
 use serde::{Deserialize, Serialize};
 
 use super::sound;
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::Reply;
 use crate::base::device_names::{self as names, Offered};
+use lanradio_core::wording::Wording;
 use lanradio_sys::terminal::sanitize;
 use lanradio_sys::thread;
 
@@ -55,9 +57,13 @@ fn start() -> Result<Sender<Reply<Vec<Device>>>, RequestError> {
 
 fn devices() -> Result<Vec<Device>, RequestError> {
     let all = sound::list().map_err(|error| {
-        RequestError::System(format!(
-            "cannot list the sound devices: {error}; run lanradio doctor on that computer"
-        ))
+        RequestError::new(
+            ErrorCode::Unavailable,
+            Wording::with_command(
+                format!("cannot list the sound devices: {error}"),
+                "; run lanradio doctor on that computer",
+            ),
+        )
     })?;
     let device = |Offered { id, name, .. }| Device {
         id,

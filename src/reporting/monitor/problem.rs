@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::api::endpoint::UNNAMED;
-use crate::api::plain::without_commands;
+use lanradio_core::wording::Wording;
 use lanradio_sys::clock::local_time;
 use lanradio_sys::terminal::sanitize;
 
@@ -152,7 +152,7 @@ pub struct Condition {
     /// How long it is known to have lasted.
     pub(crate) duration: Duration,
     text: String,
-    remedy: String,
+    remedy: Wording,
 }
 
 impl Problem {
@@ -166,10 +166,9 @@ impl Problem {
         } else {
             capitalised(&condition.text)
         };
-        let plain = without_commands(&condition.remedy);
-        let plain_remedy = match plain.as_deref() {
-            Some("") => NEEDS_TERMINAL,
-            plain => plain.unwrap_or(&condition.remedy),
+        let plain_remedy = match condition.remedy.plain() {
+            "" => NEEDS_TERMINAL,
+            plain => plain,
         };
         Problem {
             code: condition.code,
@@ -276,7 +275,7 @@ impl Code {
 
 impl Condition {
     /// A condition of the whole site, of which there is only one with this text.
-    pub(crate) fn new(code: Code, text: impl AsRef<str>, remedy: impl AsRef<str>) -> Condition {
+    pub(crate) fn new(code: Code, text: impl AsRef<str>, remedy: impl Into<Wording>) -> Condition {
         let text = sanitize(text.as_ref());
         Condition {
             code,
@@ -287,7 +286,7 @@ impl Condition {
             station: None,
             duration: Duration::ZERO,
             text,
-            remedy: sanitize(remedy.as_ref()),
+            remedy: remedy.into().map(sanitize),
         }
     }
 
@@ -334,18 +333,18 @@ impl Condition {
 
     #[must_use]
     pub(crate) fn with_remedy(self, remedy: &str) -> Condition {
-        let remedy = sanitize(remedy);
+        let remedy = sanitize(remedy).into();
         Condition { remedy, ..self }
     }
 
-    /// The condition and its remedy, as a sentence.
+    /// The condition and its remedy, as a sentence for the web page.
     pub(crate) fn sentence(&self) -> String {
-        capitalised(&self.warning()) + "."
+        capitalised(self.warning().plain()) + "."
     }
 
     /// The condition and its remedy, as a warning.
-    pub(crate) fn warning(&self) -> String {
-        format!("{}; {}", self.text, self.remedy)
+    pub(crate) fn warning(&self) -> Wording {
+        Wording::join(&[self.text.as_str().into(), self.remedy.clone()], "; ")
     }
 }
 
@@ -402,11 +401,14 @@ mod tests {
                 Timestamp::UNIX_EPOCH,
             )
         };
-        let both = problem("check its network, or run lanradio doctor there");
+        let both = problem(Wording::with_command(
+            "check its network",
+            ", or run lanradio doctor there",
+        ));
         assert_eq!(both.plain_remedy, "Check its network.");
         assert!(both.in_words().contains("lanradio doctor"));
         assert!(
-            problem("run lanradio stop")
+            problem(Wording::with_command("", "run lanradio stop"))
                 .plain_remedy
                 .starts_with("This cannot be solved")
         );

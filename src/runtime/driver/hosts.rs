@@ -22,6 +22,7 @@ use crate::runtime::config::{NodeConfig, SiteOptions};
 use crate::runtime::services::Services;
 use crate::sources::encoder::Encoding;
 use lanradio_core::site::{Document, OFF};
+use lanradio_core::wording::check_line;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::thread;
 use lanradio_sys::wait::Waker;
@@ -233,16 +234,12 @@ fn host_config(station: &str, parent: &Services<System>) -> HostConfig {
 /// Validates the name of a new station, by the same rules as `tune`.
 fn checked_name(name: &str) -> Result<String, RequestError> {
     let name = name.trim();
-    let is_valid = name.len() <= MAX_NAME_BYTES
-        && !name.contains(char::is_control)
-        && !is_same_name(name, OFF);
-    if is_valid {
-        Ok(name.into())
-    } else {
-        Err(RequestError::Invalid(format!(
-            "a station's name has at most {MAX_NAME_BYTES} bytes of plain text, and cannot be {OFF:?}; choose another name"
-        )))
+    check_line("the station's name", name, MAX_NAME_BYTES).map_err(RequestError::Invalid)?;
+    if is_same_name(name, OFF) {
+        let why = format!("a station cannot be named {OFF:?}; choose another name");
+        return Err(RequestError::Invalid(why));
     }
+    Ok(name.into())
 }
 
 /// The body of a host's thread.

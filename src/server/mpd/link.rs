@@ -309,6 +309,6 @@ impl From<RequestError> for Ack {
             ErrorClass::Conflict => AckCode::NothingPlays,
             ErrorClass::Unavailable | ErrorClass::Internal => AckCode::System,
         };
-        Ack::new(code, error.to_string())
+        Ack::new(code, error.wording().to_string())
     }
 }

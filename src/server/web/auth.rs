@@ -16,7 +16,6 @@ use axum::response::{IntoResponse, Response};
 use tokio::sync::Mutex;
 
 use super::proxy;
-use crate::api::access::NOT_LOCAL;
 use crate::api::code::ErrorCode;
 #[cfg(test)]
 use crate::api::description::Description;
@@ -29,6 +28,7 @@ use crate::api::json_list::MAX_LIST_BYTES;
 use crate::features::outlets::routes::STREAM;
 use crate::features::timetable::request::MAX_SOUND_FILE_BYTES;
 use crate::network::http_client::NONCE;
+use lanradio_core::wording::Wording;
 use lanradio_sys::clock::Clock;
 use lanradio_sys::random::{self, RandomError};
 use lanradio_wire::keys::Password;
@@ -115,9 +115,10 @@ pub(super) async fn enforce(
     match access {
         Access::Refused => {
             shared.refusals.keyless.fetch_add(1, Ordering::Relaxed);
-            unauthorized(
-                "this station has a passphrase: run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD",
-            )
+            unauthorized(Wording::with_command(
+                "this station has a passphrase",
+                ": run lanradio key api, and send the password it prints as Authorization: Bearer PASSWORD",
+            ))
         }
         _ if wants_nonce => {
             let verifier = authenticator.verifier.lock().await;
@@ -150,8 +151,8 @@ pub(super) async fn admit(client: RouteClient, request: Request<Body>, next: Nex
     match node.admit(client.from, client.shared.limits.answer).await {
         Ok(()) => next.run(request).await,
         // This status makes a client ask for the password, which a media player could not send.
-        Err(RequestError::Forbidden(_)) if node.keys().is_some() && path != STREAM => {
-            unauthorized(NOT_LOCAL)
+        Err(error @ RequestError::NotLocal) if node.keys().is_some() && path != STREAM => {
+            unauthorized(error.wording())
         }
         Err(error) => error.into_response(),
     }
@@ -261,7 +262,7 @@ fn bearer(request: &Parts) -> Option<&str> {
         .then_some(password.trim())
 }
 
-fn unauthorized(why: &str) -> Response {
+fn unauthorized(why: impl Into<Wording>) -> Response {
     let mut response = refused(ErrorCode::PasswordRequired, why);
     response
         .headers_mut()

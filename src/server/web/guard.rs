@@ -14,6 +14,7 @@ use axum::response::{Html, IntoResponse, Response};
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::http::client::RouteClient;
+use lanradio_core::wording::Wording;
 use lanradio_sys::host;
 
 /// Domains that are reserved for local networks, so nobody can register a name in them on the internet.
@@ -24,7 +25,7 @@ pub(super) async fn protect(client: RouteClient, request: Request, next: Next) -
     let response = match check(&request, &client.shared.node.names) {
         Ok(()) => next.run(request).await,
         Err(error) if error.code() == ErrorCode::UnknownHost && wants_page(&request) => {
-            refusal_page(&error.to_string())
+            refusal_page(&error.wording())
         }
         Err(error) => error.into_response(),
     };
@@ -85,8 +86,9 @@ fn check(request: &Request, names: &[String]) -> Result<(), RequestError> {
     let mut hosts = all(headers, &header::HOST).chain(named);
     if let Some(foreign) = hosts.find(|host| !is_own(host, names)) {
         let name = name_of(foreign);
-        let why = format!(
-            "{name} is not a known name of this computer: use its IP address, or start lanradio with --http-name {name}"
+        let why = Wording::with_command(
+            format!("{name} is not a known name of this computer: use its IP address"),
+            format!(", or start lanradio with --http-name {name}"),
         );
         return Err(RequestError::new(ErrorCode::UnknownHost, why));
     }

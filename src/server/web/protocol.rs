@@ -25,9 +25,9 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
         Some(_) => "the computer that answers",
         None => {
             let why = format!("the header {HTTP_HEADER} is not a protocol number; leave it out");
-            return refused(ErrorCode::InvalidRequest, &why);
+            return refused(ErrorCode::InvalidRequest, why);
         }
     };
     let why = format!("{older} runs an older lanradio, with another protocol; upgrade it");
-    refused(ErrorCode::OutdatedNode, &why)
+    refused(ErrorCode::OutdatedNode, why)
 }

@@ -70,7 +70,7 @@ async fn errors_as_json(response: Response) -> Response {
     let message = message.unwrap_or_default();
     let body = error_json(
         ErrorCode::of_status(status.as_u16()),
-        &String::from_utf8_lossy(&message),
+        String::from_utf8_lossy(&message).into_owned(),
     );
     (status, content(JSON, body)).into_response()
 }

@@ -180,7 +180,16 @@ fn trust_in(item: &Item) -> Trust {
 
 fn open_from(file: &WatchedFile, trust: Trust, start: Duration) -> Result<Source, String> {
     if !is_stdin(file.path()) {
-        return with_sound(ffmpeg::open_watched(file, trust, start));
+        return match ffmpeg::open_watched(file, trust, start) {
+            // The usual remedies are commands, and an upload may come from a phone.
+            Err(
+                OpenError::NeedsFfmpeg { what }
+                | OpenError::Source(SourceError::NotAudio { what } | SourceError::Codec(what)),
+            ) if trust == Trust::Uploaded => Err(format!(
+                "is not audio that this computer can play ({what}): convert it to MP3 or FLAC"
+            )),
+            opened => with_sound(opened),
+        };
     }
     // Standard input's lock cannot cross threads, and its buffer is of no use here: read the descriptor itself.
     let descriptor = files::file_of(std::io::stdin()).map_err(|error| error.to_string())?;

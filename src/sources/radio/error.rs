@@ -19,8 +19,7 @@ pub(crate) enum RadioError {
     )]
     Private(String),
     #[error(
-        "this is an HLS stream, which ffmpeg would fetch unchecked; give the site a passphrase (lanradio key), use the radio's MP3 or AAC \
-         address, or play it with lanradio send"
+        "this is an HLS stream, which ffmpeg would fetch unchecked; give the site a passphrase, or use the radio's MP3 or AAC address"
     )]
     HlsNeedsPassphrase,
     /// The name was not resolved, the connection failed, or the response broke off.

@@ -20,6 +20,7 @@ use crate::api::http::client::RouteClient;
 use crate::api::http::limits::Limits;
 use crate::api::http::response::HttpResult;
 use crate::base::stall_timer::StallTimer;
+use lanradio_core::wording::Wording;
 use lanradio_sys::terminal::sanitize;
 use lanradio_wire::clip;
 
@@ -121,16 +122,19 @@ async fn off_thread<T: Send + 'static>(
 
 /// Words an error without the spool's folder, because the client may be a guest.
 fn refusal_of(error: SpoolError) -> RequestError {
-    const REMEDY: &str = "upload to another computer, or run lanradio doctor on this one";
+    let with_remedy = |why: &str| {
+        let text = format!("{why}; upload to another computer");
+        Wording::with_command(text, ", or run lanradio doctor on this one")
+    };
     let (code, why) = match error {
-        SpoolError::TooLong(_) => (ErrorCode::TooLarge, error.to_string()),
+        SpoolError::TooLong(_) => (ErrorCode::TooLarge, error.to_string().into()),
         SpoolError::Full(_) => (
             ErrorCode::DiskFull,
-            format!("this computer's disk is full; {REMEDY}"),
+            with_remedy("this computer's disk is full"),
         ),
         SpoolError::Os { source, .. } => (
             ErrorCode::Internal,
-            format!("cannot store the upload: {source}; {REMEDY}"),
+            with_remedy(&format!("cannot store the upload: {source}")),
         ),
     };
     RequestError::new(code, why)

@@ -8,6 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use super::spool::Spool;
 use crate::api::fields::as_text;
 use lanradio_core::station::queue;
+use lanradio_core::wording::Wording;
 use lanradio_wire::TrackId;
 
 /// The capacity of the reply channel, which exceeds the number of lines in any response.
@@ -97,9 +98,9 @@ pub enum Progress {
         /// The rooms that will play it.
         rooms: Vec<String>,
         /// A warning for each addressed speaker that will not play it.
-        #[serde(flatten, with = "crate::api::plain::warnings")]
-        #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
-        warnings: Vec<String>,
+        #[serde(flatten, with = "crate::api::warnings")]
+        #[cfg_attr(test, schemars(with = "crate::api::warnings::Warnings"))]
+        warnings: Vec<Wording>,
     },
     /// The last line for a song.
     Safe {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::output::{Peer, Receipt};
 use crate::site::{Refusal, SpeakerView, View};
+use crate::wording::Wording;
 use lanradio_wire::site::Channel;
 use lanradio_wire::site::clip::Outcome;
 
@@ -95,7 +96,7 @@ impl Audience {
     }
 
     /// A warning for each speaker that is offline, is muted, or has failed according to `receipts`.
-    pub fn warnings(&self, receipts: &[Receipt]) -> Vec<String> {
+    pub fn warnings(&self, receipts: &[Receipt]) -> Vec<Wording> {
         let speakers = self
             .rooms
             .iter()
@@ -108,7 +109,7 @@ impl Audience {
                 Channel::Right => " (right speaker)",
                 Channel::Stereo | Channel::Mono => " (one of its speakers)",
             };
-            Some(format!("{}{which} {trouble}", speaker.name))
+            Some(trouble.map(|trouble| format!("{}{which} {trouble}", speaker.name)))
         });
         warnings.collect()
     }
@@ -148,26 +149,29 @@ fn receipt<'a>(speaker: &SpeakerView, receipts: &'a [Receipt]) -> Option<&'a Rec
     receipts.iter().find(|receipt| receipt.process == process)
 }
 
-fn trouble(speaker: &SpeakerView, receipts: &[Receipt]) -> Option<&'static str> {
+fn trouble(speaker: &SpeakerView, receipts: &[Receipt]) -> Option<Wording> {
     if !speaker.is_online() {
-        return Some("is offline and misses the announcement");
+        return Some("is offline and misses the announcement".into());
     }
     let is_silent = speaker.info.volume.is_silent();
-    receipt(speaker, receipts)
-        .and_then(failure)
-        .or(is_silent.then_some("is muted or at volume 0; lanradio volume turns it up"))
+    receipt(speaker, receipts).and_then(failure).or(is_silent
+        .then(|| Wording::with_command("is muted or at volume 0", "; lanradio volume turns it up")))
 }
 
-fn failure(receipt: &Receipt) -> Option<&'static str> {
+fn failure(receipt: &Receipt) -> Option<Wording> {
     match receipt.outcome {
-        None => Some("does not answer; check that it is running, or run lanradio doctor"),
-        Some(Outcome::Incomplete) => {
-            Some("did not receive the announcement in time; lanradio doctor checks the network")
-        }
+        None => Some(Wording::with_command(
+            "does not answer; check that it is running",
+            ", or run lanradio doctor",
+        )),
+        Some(Outcome::Incomplete) => Some(Wording::with_command(
+            "did not receive the announcement in time",
+            "; lanradio doctor checks the network",
+        )),
         Some(Outcome::Busy) => {
-            Some("is busy with other announcements; try again when they have played")
+            Some("is busy with other announcements; try again when they have played".into())
         }
-        Some(Outcome::NoSound) => Some("has no sound; check its sound device"),
+        Some(Outcome::NoSound) => Some("has no sound; check its sound device".into()),
         Some(Outcome::Played | Outcome::Cancelled) => None,
     }
 }

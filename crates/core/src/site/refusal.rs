@@ -1,46 +1,43 @@
 //! The reasons why an edit of the site is refused.
 
+use crate::wording::Wording;
 use lanradio_wire::site::Key;
 
 /// The most rooms or ids that an error lists.
 const MAX_LISTED: usize = 12;
 
-/// Why an edit is refused. The message includes the remedy.
+/// Why an edit is refused. Its [`wording`](Refusal::wording) includes the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Refusal {
     #[error("there is no room {}; {}", called(name), list_rooms(rooms))]
     NoSuchRoom { name: String, rooms: Vec<String> },
     #[error(
-        "{name} can mean several speakers; use one of their ids instead (see lanradio rooms): {}",
+        "{name} can mean several speakers; use one of their ids instead: {}",
         list(ids)
     )]
     Ambiguous { name: String, ids: Vec<String> },
-    #[error("no room is listening; run lanradio listen in a room first")]
+    #[error("no room is listening")]
     NoRooms,
     #[error(
         "{room} has its own {flag}, which beats the site; remove that flag or setting on its computer, and restart lanradio there"
     )]
     Fixed { room: String, flag: &'static str },
-    #[error(
-        "{0} is tied to its station, because it sends or has its own setting (--station); run lanradio listen there without that flag or setting"
-    )]
+    #[error("{0} is tied to its station, because it sends or has its own setting")]
     Tied(String),
     #[error("{0} runs an older lanradio, which does not have that setting; update that computer")]
     Outdated(String),
-    #[error("{0} is online; stop lanradio there first, or silence it with lanradio tune")]
+    #[error("{0} is online; stop lanradio there first, or silence it")]
     Online(String),
-    #[error("there is no station named {0}; see lanradio rooms")]
+    #[error("there is no station named {0}")]
     NoSuchStation(String),
     #[error("the station {0} is in use; tune its rooms to another station, and stop its senders")]
     StationInUse(String),
-    #[error("there is no playlist named {0}; see lanradio playlist")]
+    #[error("there is no playlist named {0}")]
     NoSuchPlaylist(String),
-    #[error("there is no radio named {0}; see lanradio radio")]
+    #[error("there is no radio named {0}")]
     NoSuchRadio(String),
-    #[error(
-        "the playlist {name} has no song at that position: it has {songs} (see lanradio playlist show)"
-    )]
+    #[error("the playlist {name} has no song at that position: it has {songs}")]
     NoSuchPosition { name: String, songs: usize },
     #[error("that song is no longer in the playlist {0}; check the list, and try again")]
     NoSuchEntry(String),
@@ -59,7 +56,7 @@ pub enum Refusal {
     )]
     TooManyRadios(usize),
     #[error(
-        "this address has a login, which anybody on the network could read; give the site a passphrase with lanradio key, or run lanradio send with the address"
+        "this address has a login, which anybody on the network could read; give the site a passphrase"
     )]
     LoginWithoutPassphrase,
     #[error("the site remembers no change that can be undone")]
@@ -79,7 +76,7 @@ pub enum Refusal {
     #[error("{0}")]
     Invalid(String),
     #[error(
-        "the site is full or holds a forged entry; run lanradio site export, reset every resident computer, and import the file again"
+        "the site is full or holds a forged entry; make a backup, reset every resident computer, and restore the backup"
     )]
     Full,
     #[error("nothing was changed, because the disk of {0} is full; free some space on it")]
@@ -97,10 +94,32 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// The reason and the remedy, with the command that a terminal adds.
+    pub fn wording(&self) -> Wording {
+        const LISTEN: &str = "; run lanradio listen in a room first";
+        let command = match self {
+            Self::NoRooms => LISTEN,
+            Self::NoSuchRoom { rooms, .. } if rooms.is_empty() => LISTEN,
+            Self::Ambiguous { .. } => " (see lanradio rooms)",
+            Self::Tied(_) => " (--station); run lanradio listen there without that flag or setting",
+            Self::Online(_) => " with lanradio tune",
+            Self::NoSuchStation(_) => "; see lanradio rooms",
+            Self::NoSuchPlaylist(_) => "; see lanradio playlist",
+            Self::NoSuchRadio(_) => "; see lanradio radio",
+            Self::NoSuchPosition { .. } => " (see lanradio playlist show)",
+            Self::LoginWithoutPassphrase => {
+                " with lanradio key, or run lanradio send with the address"
+            }
+            Self::Full => " (lanradio site export, site reset and site import)",
+            _ => "",
+        };
+        Wording::with_command(self.to_string(), command)
+    }
+
     /// The refusal of a backup with a wrong value at this key.
     pub(super) fn invalid_backup(Key { table, row, column }: &Key) -> Refusal {
         Refusal::Invalid(format!(
-            "{table}.{row}.{column} is not valid; compare it with the output of lanradio site export"
+            "{table}.{row}.{column} is not valid; compare it with a new backup"
         ))
     }
 }
@@ -116,7 +135,7 @@ fn called(name: &str) -> String {
 
 fn list_rooms(rooms: &[String]) -> String {
     match rooms {
-        [] => "run lanradio listen in a room first".into(),
+        [] => "no room is listening".into(),
         rooms => format!("the rooms are: {}", list(rooms)),
     }
 }

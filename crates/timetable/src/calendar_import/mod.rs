@@ -18,6 +18,7 @@ use crate::precedence::combine;
 use crate::refusal::{Refusal, quoted};
 use crate::spreadsheet;
 use crate::table::Timetable;
+use lanradio_core::wording::Wording;
 use recognition::{Identity, uid_hash};
 pub use school_days::Silenced;
 
@@ -132,16 +133,22 @@ impl Plan {
     pub fn check(&self) -> Result<(), Refusal> {
         self.check_titles()?;
         if let Some(Doubt { title, date }) = &self.unclear_end {
-            return Err(Refusal::Invalid(format!(
-                "choose whether this calendar's end dates belong to their events, as {date} to {}; give --ends included if they do and \
+            return Err(Refusal::invalid(Wording::with_command(
+                format!(
+                    "choose whether this calendar's end dates belong to their events, as {date} to {}",
+                    quoted(title)
+                ),
+                "; give --ends included if they do and \
                  --ends excluded if they are the day after (in the API: ends=included or ends=excluded)",
-                quoted(title)
             )));
         }
         if let Some(Doubt { title, date }) = &self.missing_end {
-            return Err(Refusal::Invalid(format!(
-                "{} begins on {date} and has no end, so enter its last day; give --last-day DATE (in the API: last_day=DATE)",
-                quoted(title)
+            return Err(Refusal::invalid(Wording::with_command(
+                format!(
+                    "{} begins on {date} and has no end, so enter its last day",
+                    quoted(title)
+                ),
+                "; give --last-day DATE (in the API: last_day=DATE)",
             )));
         }
         Ok(())
@@ -157,9 +164,10 @@ impl Plan {
         if !more.is_empty() {
             titles += &format!(" and {} more, which a dry run lists", more.len());
         }
-        Err(Refusal::Invalid(format!(
-            "choose whether these events are holidays: {titles}; give each --map \"TITLE=holiday\" or --ignore TITLE, or make them all \
-             holidays with --type holiday (in the API: map=TITLE=holiday, map=TITLE=ignore or type=holiday)"
+        Err(Refusal::invalid(Wording::with_command(
+            format!("choose whether these events are holidays: {titles}"),
+            "; give each --map \"TITLE=holiday\" or --ignore TITLE, or make them all \
+             holidays with --type holiday (in the API: map=TITLE=holiday, map=TITLE=ignore or type=holiday)",
         )))
     }
 
@@ -239,7 +247,7 @@ impl<'a> Earlier<'a> {
                 .map(|day| day.days),
         );
         (!days.is_empty()).then(|| {
-            format!("these days were stored by an older lanradio, and have a title that the calendar has on other dates: {days}; if they have moved, run lanradio schedule day remove DAYS")
+            format!("these days were stored by an older lanradio, and have a title that the calendar has on other dates: {days}; if they have moved, remove those special days")
         })
     }
 

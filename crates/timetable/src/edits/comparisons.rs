@@ -76,7 +76,7 @@ impl<'a> RuleChanges<'a> {
         let total = table.rules.len() - changes.removed.len() + changes.added.len();
         // Simultaneous edits can exceed the limit, so an edit that adds nothing is always allowed.
         if !changes.added.is_empty() && total > MAX_RULES {
-            return Err(Refusal::Full(format!(
+            return Err(Refusal::full(format!(
                 "a site can have {MAX_RULES} rules, and this would make {total}; remove some, or combine them with weekdays or \"every\""
             )));
         }
@@ -126,7 +126,7 @@ pub(super) fn check_stations<'a>(
     if stations.len() <= allowed {
         Ok(())
     } else {
-        Err(Refusal::Full(format!(
+        Err(Refusal::full(format!(
             "the timetable can play music on {MAX_STATIONS} stations; use one that has rules already"
         )))
     }

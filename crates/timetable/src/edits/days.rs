@@ -13,6 +13,7 @@ use crate::refusal::{Refusal, listing};
 use crate::rule::check_label;
 use crate::table::{DAYS, DayRows, MAX_SPECIAL_DAYS, MAX_TITLES, TITLES, Timetable, title_rows};
 use lanradio_core::site::{Changes, Document};
+use lanradio_core::wording::Wording;
 use lanradio_wire::site::Value;
 
 /// Special days to remove and to add, and choices to remember.
@@ -123,7 +124,7 @@ impl DayChanges {
         let excess = total - MAX_SPECIAL_DAYS;
         staying.retain(|old| old.day.days.last().is_some_and(&is_past));
         if staying.len() < excess {
-            return Err(Refusal::Full(format!(
+            return Err(Refusal::full(format!(
                 "a site can have {MAX_SPECIAL_DAYS} special days; remove some, use ranges of dates, or ignore some of a calendar's titles"
             )));
         }
@@ -184,8 +185,9 @@ impl DayChanges {
             })
         }));
         if chosen.len() > replaced.len() && others.len() + chosen.len() > MAX_TITLES {
-            return Err(Refusal::Full(format!(
-                "a site can remember {MAX_TITLES} titles; forget some with --map \"TITLE=\", or use --type ignore and map only the titles that count"
+            return Err(Refusal::full(Wording::with_command(
+                format!("a site can remember {MAX_TITLES} titles"),
+                "; forget some with --map \"TITLE=\", or use --type ignore and map only the titles that count",
             )));
         }
         let mut changes =

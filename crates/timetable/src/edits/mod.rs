@@ -23,6 +23,7 @@ pub use comparisons::{Replace, RuleChanges};
 use comparisons::{check_stations, identity, successors};
 pub use days::DayChanges;
 use lanradio_core::site::{Changes, Document};
+use lanradio_core::wording::Wording;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::site::{Key, Value};
 
@@ -300,9 +301,10 @@ impl<'a> Editor<'a> {
 
     fn set_zone(&mut self, zone: Option<&TimeZone>) -> Result<(), Refusal> {
         let name = zone.and_then(TimeZone::iana_name).ok_or_else(|| {
-            Refusal::Invalid(
-                "the site needs the name of its time zone; set it as in lanradio schedule zone Europe/Berlin".into(),
-            )
+            Refusal::invalid(Wording::with_command(
+                "the site needs the name of its time zone",
+                "; set it as in lanradio schedule zone Europe/Berlin",
+            ))
         })?;
         self.put(table::zone_key(), name.into());
         Ok(())
@@ -335,7 +337,7 @@ impl<'a> Editor<'a> {
         let conflicting = others.find(|other| table::silent_key(**other) == key);
         match (conflicting, is_on) {
             (Some(other), true) if self.now.is_some() && !self.is_past(*other) => {
-                return Err(Refusal::Invalid(format!(
+                return Err(Refusal::invalid(format!(
                     "{other} has no bells, and only one year of a date can be silenced; undo that, or make {date} a holiday"
                 )));
             }
@@ -362,9 +364,12 @@ impl<'a> Editor<'a> {
             None => bytes > MAX_SOUNDS_BYTES || self.table.sounds.len() >= MAX_SOUNDS,
         };
         if exceeds_limit {
-            return Err(Refusal::Full(format!(
-                "a site can have {MAX_SOUNDS} sounds, with {} MiB together; remove one with lanradio schedule sound remove NAME",
-                MAX_SOUNDS_BYTES >> 20
+            return Err(Refusal::full(Wording::with_command(
+                format!(
+                    "a site can have {MAX_SOUNDS} sounds, with {} MiB together; remove one",
+                    MAX_SOUNDS_BYTES >> 20
+                ),
+                " with lanradio schedule sound remove NAME",
             )));
         }
         let row = match self.clear_sound(&sound.name) {
@@ -378,7 +383,7 @@ impl<'a> Editor<'a> {
     fn remove_sound(&mut self, name: &str) -> Result<(), Refusal> {
         let has_name = |sound: &str| is_same_name(sound, name);
         let in_use = |reason: &str| {
-            Err(Refusal::Invalid(format!(
+            Err(Refusal::invalid(format!(
                 "cannot remove {}: {reason}",
                 quoted(name)
             )))
@@ -431,11 +436,7 @@ impl<'a> Editor<'a> {
     }
 
     fn rule(&self, id: RuleId) -> Result<&'a Rule, Refusal> {
-        self.table.rule(id).ok_or_else(|| {
-            Refusal::NotFound(format!(
-                "there is no rule with that id; compare {id} with the list of lanradio schedule"
-            ))
-        })
+        self.table.rule(id).ok_or_else(|| Refusal::no_such_rule(id))
     }
 
     fn put(&mut self, key: Key, text: String) {

@@ -56,7 +56,7 @@ impl FromStr for Ends {
         match text {
             "included" => Ok(Ends::Included),
             "excluded" => Ok(Ends::Excluded),
-            _ => Err(Refusal::Invalid(format!(
+            _ => Err(Refusal::invalid(format!(
                 "end dates are either included or excluded, not {}",
                 quoted(text)
             ))),
@@ -103,8 +103,8 @@ pub(super) fn settle(
     }
     if let Some(last) = answers.last_day {
         if same_day.is_empty() {
-            return Err(Refusal::Invalid(
-                "the calendar's last event has an end already; leave out the last day".into(),
+            return Err(Refusal::invalid(
+                "the calendar's last event has an end already; leave out the last day",
             ));
         }
         same_day.iter_mut().try_for_each(|one| one.end_on(last))?;
@@ -148,7 +148,7 @@ impl<'a> Dated<'a> {
     fn end_on(&mut self, last: Date) -> Result<(), Refusal> {
         let further_days = (last.duration_since(self.first).as_hours() / 24) as i32;
         if !(0..=MAX_DAYS).contains(&further_days) {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "{} begins on {}; give a last day within a year from then",
                 quoted(self.title),
                 self.first

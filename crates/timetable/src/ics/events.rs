@@ -45,8 +45,8 @@ pub(super) struct Timing {
 /// A file that breaks off is refused, because importing it would remove the days of the missing events.
 pub(super) fn read(lines: &[Line]) -> Result<(Option<String>, Vec<Event>), Refusal> {
     if !lines.iter().any(|line| line.is("BEGIN", "VCALENDAR")) {
-        return Err(Refusal::Invalid(
-            "this is not an iCalendar file; export or download the calendar as an .ics file".into(),
+        return Err(Refusal::invalid(
+            "this is not an iCalendar file; export or download the calendar as an .ics file",
         ));
     }
     let mut name = None;
@@ -256,5 +256,5 @@ fn incomplete(begin: &Line) -> Refusal {
 
 fn refuse(line: &Line, reason: &str) -> Refusal {
     let text = quoted(&format!("{}:{}", line.name, line.value));
-    Refusal::Invalid(format!("line {}: {text} {reason}", line.number))
+    Refusal::invalid(format!("line {}: {text} {reason}", line.number))
 }

@@ -26,8 +26,8 @@ pub(super) fn text(file: &[u8], decode: fn(&[u8]) -> String) -> Result<(String, 
     let has_zeros = text.contains('\0');
     // Without its zeros, UTF-16 would look like a calendar, but have wrong titles.
     if has_zeros && !text.to_ascii_uppercase().contains("BEGIN:") {
-        return Err(Refusal::Invalid(
-            "this is not an iCalendar file, or is UTF-16 without a byte order mark; export the calendar as an .ics file in UTF-8".into(),
+        return Err(Refusal::invalid(
+            "this is not an iCalendar file, or is UTF-16 without a byte order mark; export the calendar as an .ics file in UTF-8",
         ));
     }
     Ok((text.replace('\0', ""), has_zeros))
@@ -44,7 +44,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Line>, Refusal> {
             (Some(rest), Some((_, whole))) => whole.push_str(rest),
             _ if line.is_empty() => {}
             _ if unfolded_lines == MAX_LINES => {
-                return Err(Refusal::Full(format!(
+                return Err(Refusal::full(format!(
                     "the file has more than {MAX_LINES} lines; export only the calendar with the holidays"
                 )));
             }

@@ -100,7 +100,7 @@ pub fn read(
     answers: Answers,
 ) -> Result<Contents, Refusal> {
     if file.len() > MAX_BYTES {
-        return Err(Refusal::Full(format!(
+        return Err(Refusal::full(format!(
             "the file is larger than {} MiB; export only the calendar with the holidays",
             MAX_BYTES >> 20
         )));
@@ -313,20 +313,20 @@ impl<'a> Reader<'a> {
 fn check(event: &Event, days: &[Days]) -> Result<(), Refusal> {
     let line = event.line;
     if days.len() > MAX_SPECIAL_DAYS {
-        return Err(Refusal::Full(format!(
+        return Err(Refusal::full(format!(
             "line {line}: the event has too many repetitions; give it an end"
         )));
     }
     for days in days {
         // This rejects years outside the range that the site accepts.
         let parsed = days.to_string().parse::<Days>();
-        parsed.map_err(|refusal| Refusal::Invalid(format!("line {line}: {refusal}")))?;
+        parsed.map_err(|refusal| Refusal::invalid(format!("line {line}: {refusal}")))?;
     }
     Ok(())
 }
 
 fn too_many(event: &Event) -> Refusal {
-    Refusal::Full(format!(
+    Refusal::full(format!(
         "line {}: the calendar has too many events or repetitions; export only the holidays",
         event.line
     ))

@@ -17,6 +17,7 @@ use crate::length::Length;
 use crate::refusal::{Refusal, quoted};
 use crate::when::{Times, When};
 use lanradio_core::site::{MIN_ID_DIGITS, has_id, hash};
+use lanradio_core::wording::{Wording, check_line};
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
@@ -333,7 +334,7 @@ impl Rule {
     }
 
     pub(crate) fn check_parts(&self) -> Result<(), Refusal> {
-        let invalid = |message: &str| Err(Refusal::Invalid(message.into()));
+        let invalid = |message: &str| Err(Refusal::invalid(message));
         match (&self.action, self.when.times()) {
             (Action::Announce(_), Times::Span(..)) => {
                 return invalid(
@@ -395,9 +396,9 @@ impl FromStr for RuleId {
     fn from_str(text: &str) -> Result<RuleId, Refusal> {
         let id = u32::from_str_radix(text.trim(), 16).map(RuleId);
         id.map_err(|_| {
-            Refusal::Invalid(format!(
-                "{} is not the id of a rule; lanradio schedule lists them",
-                quoted(text)
+            Refusal::invalid(Wording::with_command(
+                format!("{} is not the id of a rule", quoted(text)),
+                "; lanradio schedule lists them",
             ))
         })
     }
@@ -430,7 +431,7 @@ fn check_volume(percent: u16) -> Result<(), Refusal> {
     if percent <= MAX_VOLUME {
         Ok(())
     } else {
-        Err(Refusal::Invalid(format!(
+        Err(Refusal::invalid(format!(
             "use a volume from 0 to {MAX_VOLUME}"
         )))
     }
@@ -438,21 +439,14 @@ fn check_volume(percent: u16) -> Result<(), Refusal> {
 
 fn check_name(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
     if text.trim().is_empty() {
-        Err(Refusal::Invalid(format!("{what} cannot be empty")))
+        Err(Refusal::invalid(format!("{what} cannot be empty")))
     } else {
         check_text(what, text, max_bytes)
     }
 }
 
 fn check_text(what: &str, text: &str, max_bytes: usize) -> Result<(), Refusal> {
-    if text.len() <= max_bytes && !text.contains(char::is_control) {
-        Ok(())
-    } else {
-        Err(Refusal::Invalid(format!(
-            "{} cannot be {what}; use up to {max_bytes} bytes, without control characters",
-            quoted(text)
-        )))
-    }
+    check_line(what, text, max_bytes).map_err(Refusal::invalid)
 }
 
 #[cfg(test)]

@@ -69,7 +69,7 @@ impl FromStr for MusicKind {
     fn from_str(text: &str) -> Result<MusicKind, Refusal> {
         let mut kinds = MusicKind::ALL.into_iter();
         kinds.find(|kind| kind.as_str() == text).ok_or_else(|| {
-            Refusal::Invalid(format!(
+            Refusal::invalid(format!(
                 "{} is not a kind of music; use one of {}",
                 quoted(text),
                 MusicKind::ALL.map(MusicKind::as_str).join(", ")

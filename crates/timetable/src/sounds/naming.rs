@@ -21,7 +21,7 @@ pub fn entry_for(
 ) -> Result<Sound, Refusal> {
     let is_built_in = |name: &str| BUILT_IN_SOUNDS.iter().any(|own| is_same_name(own, name));
     if replaces && is_built_in(name) {
-        return Err(Refusal::Invalid(format!(
+        return Err(Refusal::invalid(format!(
             "the sound {name} is built in, and cannot be replaced; choose another name"
         )));
     }

@@ -4,6 +4,7 @@
 
 use super::grid;
 use crate::refusal::Refusal;
+use lanradio_core::wording::Wording;
 
 const SAVE_AS: &str = "in your spreadsheet program, choose Save As and then .xlsx or CSV";
 const COPY: &str = "copy its table into a spreadsheet, and save that as .xlsx or CSV";
@@ -67,10 +68,10 @@ pub(super) fn check_text(text: &str) -> Result<(), Refusal> {
         first.is_some_and(|first| first.eq_ignore_ascii_case(start))
     };
     if starts_with("BEGIN:VCALENDAR") {
-        refuse(
-            "a calendar, not a spreadsheet",
-            "import it as holidays, with lanradio schedule holidays FILE",
-        )
+        Err(Refusal::invalid(Wording::with_command(
+            "this is a calendar, not a spreadsheet; import it as holidays",
+            ", with lanradio schedule holidays FILE",
+        )))
     } else if MARKUP.into_iter().any(starts_with) {
         refuse("a web page or an XML file", SAVE_AS)
     } else if starts_with("{\\rtf") {
@@ -82,11 +83,11 @@ pub(super) fn check_text(text: &str) -> Result<(), Refusal> {
 
 /// The refusal of an archive that cannot be read as a workbook.
 pub(super) fn damaged() -> Refusal {
-    Refusal::Invalid(format!(
+    Refusal::invalid(format!(
         "this file is damaged, or is not an Excel workbook; {SAVE_AS}"
     ))
 }
 
 fn refuse(what: &str, remedy: &str) -> Result<(), Refusal> {
-    Err(Refusal::Invalid(format!("this is {what}; {remedy}")))
+    Err(Refusal::invalid(format!("this is {what}; {remedy}")))
 }

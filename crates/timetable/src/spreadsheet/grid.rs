@@ -115,7 +115,7 @@ impl Grid {
         } else {
             return Ok(());
         };
-        Err(Refusal::Full(format!(
+        Err(Refusal::full(format!(
             "line {line}: the file has more than {limit}; save only the rows and columns with the times"
         )))
     }
@@ -148,7 +148,7 @@ impl Row {
 
 /// Refuses the file because of this line.
 pub(super) fn refuse(line: usize, reason: impl Display) -> Refusal {
-    Refusal::Invalid(format!("line {line}: {reason}"))
+    Refusal::invalid(format!("line {line}: {reason}"))
 }
 
 /// The letters by which spreadsheet programs name a column, counted from 0.

@@ -71,7 +71,7 @@ pub fn read(
 
 fn check_size(what: &str, bytes: &[u8]) -> Result<(), Refusal> {
     if bytes.len() > MAX_BYTES {
-        return Err(Refusal::Full(format!(
+        return Err(Refusal::full(format!(
             "{what} is larger than {} MiB; save only the sheet with the times, as CSV",
             MAX_BYTES >> 20
         )));

@@ -63,7 +63,7 @@ pub(super) fn read(
     let mut rules = without_double_ends(reader.found);
     join_pairs(&mut rules, |_| true);
     if let Some((line, _)) = rules.get(MAX_RULES) {
-        return Err(Refusal::Full(format!(
+        return Err(Refusal::full(format!(
             "line {line}: the file has more than {MAX_RULES} rules; combine days, as in mon-fri, or use day types instead of dates"
         )));
     }
@@ -395,7 +395,7 @@ fn default_days(defaults: &Defaults) -> Result<DayText, Refusal> {
     };
     day_text(text)
         .or_else(with_own_type)
-        .map_err(Refusal::Invalid)
+        .map_err(Refusal::invalid)
 }
 
 /// The marked weekdays of a row as one list.

@@ -198,7 +198,7 @@ fn no_times(rows: &[&Row], header: Option<&Row>) -> Refusal {
         Some(row.refuse(not_an_entry(cell)))
     });
     refusal.unwrap_or_else(|| {
-        Refusal::Invalid("the file has no times; write one on each line, like 08:05".into())
+        Refusal::invalid("the file has no times; write one on each line, like 08:05")
     })
 }
 

@@ -23,6 +23,7 @@ use crate::rule::{Rule, RuleId, check_sound_name};
 pub(crate) use day_rows::{DayRows, title_rows};
 use day_rows::{read_day, read_title};
 use lanradio_core::site::{self, Change, Document, RENAMES, TIMETABLE_TABLES};
+use lanradio_core::wording::Wording;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::room::MAX_VOLUME;
 use lanradio_wire::site::{Key, Value};
@@ -228,7 +229,7 @@ impl Timetable {
                 BTreeSet::from_iter(values.iter().filter_map(|(key, _)| rows.row_of(key)));
             let total = present.union(&restored).count();
             if total > limit.max(present.len()).max(restored.len().min(rows.size)) {
-                return Err(Refusal::Full(format!(
+                return Err(Refusal::full(format!(
                     "a site can have {limit} {what}, and this backup would make {total}; remove some first"
                 )));
             }
@@ -245,14 +246,15 @@ impl Timetable {
     pub(crate) fn days_of(&self, which: WhichDay) -> Result<Days, Refusal> {
         match which {
             WhichDay::Days(days) if self.day_ids.contains_key(&days) => Ok(days),
-            WhichDay::Days(days) => Err(Refusal::NotFound(format!(
-                "no day type is assigned to exactly {days}; lanradio schedule day lists the special days"
+            WhichDay::Days(days) => Err(Refusal::not_found(Wording::with_command(
+                format!("no day type is assigned to exactly {days}"),
+                "; lanradio schedule day lists the special days",
             ))),
             WhichDay::Id(id) => self
                 .day_ids
                 .iter()
                 .find_map(|(days, other)| (*other == id).then_some(*days))
-                .ok_or_else(|| Refusal::NotFound("that special day has been removed".into())),
+                .ok_or_else(|| Refusal::not_found("that special day has been removed")),
         }
     }
 
@@ -288,9 +290,12 @@ impl Timetable {
         let known = self.day_types();
         match rule.when.day_type().filter(|own| !known.contains(own)) {
             None => Ok(()),
-            Some(own) => Err(Refusal::Invalid(format!(
-                "\"{own}\" is neither a weekday nor a day type ({}); to create the type, first run lanradio schedule day {own} DAYS",
-                Vec::from_iter(known.iter().take(12).map(DayType::as_str)).join(", ")
+            Some(own) => Err(Refusal::invalid(Wording::with_command(
+                format!(
+                    "\"{own}\" is neither a weekday nor a day type ({})",
+                    Vec::from_iter(known.iter().take(12).map(DayType::as_str)).join(", ")
+                ),
+                format!("; to create the type, first run lanradio schedule day {own} DAYS"),
             ))),
         }
     }
@@ -317,7 +322,7 @@ impl FromStr for SoundId {
         let is_hex = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         match u128::from_str_radix(text, 16) {
             Ok(number) if is_hex => Ok(SoundId(number.to_be_bytes())),
-            _ => Err(Refusal::Invalid(format!(
+            _ => Err(Refusal::invalid(format!(
                 "{} is not the id of a sound; use 32 hexadecimal digits",
                 quoted(text)
             ))),
@@ -337,8 +342,8 @@ impl Sound {
         if u64::from(self.bytes) <= MAX_SOUNDS_BYTES {
             Ok(())
         } else {
-            Err(Refusal::Invalid(
-                "this sound is too large; use a shorter one".into(),
+            Err(Refusal::invalid(
+                "this sound is too large; use a shorter one",
             ))
         }
     }
@@ -347,7 +352,7 @@ impl Sound {
 impl Alarm {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         if !(1..=MAX_VOLUME).contains(&self.volume) {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "give the alarm a volume from 1 to {MAX_VOLUME}"
             )));
         }
@@ -356,9 +361,9 @@ impl Alarm {
 }
 
 pub(crate) fn no_such_sound(name: &str) -> Refusal {
-    Refusal::NotFound(format!(
-        "the site has no sound named {}; lanradio schedule sound lists them, and lanradio schedule sound add FILE stores one",
-        quoted(name)
+    Refusal::not_found(Wording::with_command(
+        format!("the site has no sound named {}", quoted(name)),
+        "; lanradio schedule sound lists them, and lanradio schedule sound add FILE stores one",
     ))
 }
 

@@ -67,7 +67,7 @@ impl Rows {
         if rows.len() == count {
             Ok(rows)
         } else {
-            Err(Refusal::Full(format!(
+            Err(Refusal::full(format!(
                 "the site's table of {} is full of entries that this computer cannot read; update lanradio",
                 self.table
             )))

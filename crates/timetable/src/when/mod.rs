@@ -75,7 +75,7 @@ impl FromStr for When {
         let Some(first_time) =
             (0..words.len()).find(|at| begins_times(words[*at]) && !is_type(*at))
         else {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "{} has no time of day; write it like \"mon-fri 08:00\" or \"daily 08:00-23:00\"",
                 quoted(text)
             )));

@@ -35,7 +35,7 @@ pub enum Times {
 /// If the text has none of these forms.
 pub fn parse_time(text: &str) -> Result<Time, Refusal> {
     time_of(&tidy(text)).ok_or_else(|| {
-        Refusal::Invalid(format!(
+        Refusal::invalid(format!(
             "{} is not a time of day; write it like 08:05, 14:30 or 2:30 PM",
             quoted(text.trim())
         ))
@@ -80,8 +80,8 @@ impl FromStr for Times {
         let Some((start, end)) = span.split_once('-') else {
             return match interval {
                 None => parse_time(span).map(Times::At),
-                Some(_) => Err(Refusal::Invalid(
-                    "\"every\" needs a first and a last time, as in 10:00-18:00 every 20m".into(),
+                Some(_) => Err(Refusal::invalid(
+                    "\"every\" needs a first and a last time, as in 10:00-18:00 every 20m",
                 )),
             };
         };
@@ -96,7 +96,7 @@ impl FromStr for Times {
         if is_ambiguous(start, first) && half_of_day(end).is_some()
             || is_ambiguous(end, last) && half_of_day(start).is_some()
         {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "{} is ambiguous; write AM or PM after both times",
                 quoted(span.trim())
             )));
@@ -109,7 +109,7 @@ impl FromStr for Times {
             Some(seconds) if (MIN_INTERVAL_S..=longest_s).contains(&seconds) => {
                 Ok(Times::Every(first, last, Duration::from_secs(seconds)))
             }
-            _ => Err(Refusal::Invalid(format!(
+            _ => Err(Refusal::invalid(format!(
                 "cannot repeat every {}; use an interval such as 30s, 20m or 1h30m, of at least {MIN_INTERVAL_S}s and no longer than the span",
                 quoted(interval.trim())
             ))),

@@ -7,6 +7,7 @@ use crate::base::error::AppError;
 use crate::network::transport::Transport;
 use lanradio_core::clips::{Clips, Output, Peer};
 use lanradio_core::site::{Config, Flags, Site};
+use lanradio_core::wording::Wording;
 use lanradio_sys::random;
 use lanradio_wire::site::Body;
 use lanradio_wire::time::Instant;
@@ -49,7 +50,7 @@ impl<'a> Link<'a> {
         self.transport.now()
     }
 
-    pub(super) fn warn(&mut self, warnings: Vec<String>, console: &mut dyn Console) {
+    pub(super) fn warn(&mut self, warnings: Vec<Wording>, console: &mut dyn Console) {
         for text in warnings {
             self.transport.warn(console, &text);
         }

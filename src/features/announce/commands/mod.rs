@@ -89,7 +89,7 @@ fn find_rooms(
         }
         return audience
             .map(Some)
-            .map_err(|refusal| AppError::Refused(sanitize(&refusal.to_string())));
+            .map_err(|refusal| AppError::Refused(sanitize(&refusal.wording())));
     }
     Ok(None)
 }

@@ -184,7 +184,7 @@ fn respond(kind: &'static str, read: Option<io::Result<impl Into<Body>>>) -> Res
     match read {
         Some(Ok(body)) => content(kind, body),
         Some(Err(error)) if error.kind() != ErrorKind::TimedOut => {
-            refused(ErrorCode::NotFound, &error.to_string())
+            refused(ErrorCode::NotFound, error.to_string())
         }
         Some(Err(_)) | None => refused(
             ErrorCode::Timeout,

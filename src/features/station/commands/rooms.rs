@@ -209,7 +209,9 @@ fn rooms(status: &StationStatus, wanted: Option<&str>) -> Result<Vec<NodeStatus>
         .cloned()
         .collect();
     if all.is_empty() {
-        return Err(AppError::Refused(RequestError::NoRooms.to_string()));
+        return Err(AppError::Refused(
+            RequestError::NoRooms.wording().to_string(),
+        ));
     }
     let Some(wanted) = wanted else {
         return Ok(all);

@@ -4,7 +4,7 @@
 //! A request that a proxy has forwarded counts as that of a phone on the proxy's network.
 
 use super::Member;
-use crate::api::access::{Caller, ClientNetwork, NOT_LOCAL, Permission, Role};
+use crate::api::access::{Caller, ClientNetwork, Permission, Role};
 use crate::api::error::RequestError;
 use crate::api::remotes::Control;
 use lanradio_wire::time::Instant;
@@ -50,7 +50,7 @@ impl Member {
             _ if self.is_member(caller) => None,
             Permission::Propose => (!self.is_in_station(caller))
                 .then_some("only the station's computers can add music; run lanradio on one of them"),
-            _ if role() == Role::Viewer => Some(why_viewer(network())),
+            _ if role() == Role::Viewer => return Err(refusal_of_viewer(network())),
             Permission::AddSongs => None,
             Permission::Control | Permission::Stop if self.control == Control::Guests => {
                 Some("guests can only add songs; ask the staff, or use the password if the site has one")
@@ -81,11 +81,11 @@ impl Member {
 }
 
 /// Why a viewer on this network cannot change anything.
-fn why_viewer(network: ClientNetwork) -> &'static str {
+fn refusal_of_viewer(network: ClientNetwork) -> RequestError {
     match network {
-        ClientNetwork::Local | ClientNetwork::Guest => {
-            "guests are turned off, so you can only look; ask the staff, or use the password if the site has one"
-        }
-        ClientNetwork::Other => NOT_LOCAL,
+        ClientNetwork::Local | ClientNetwork::Guest => RequestError::Forbidden(
+            "guests are turned off, so you can only look; ask the staff, or use the password if the site has one",
+        ),
+        ClientNetwork::Other => RequestError::NotLocal,
     }
 }

@@ -77,7 +77,7 @@ impl Member {
         if waiting.is_empty()
             && let Err(refusal) = outcome
         {
-            self.note(refusal.to_string());
+            self.note(RequestError::from(refusal).wording().to_string());
         }
         for (_, reply) in waiting {
             let result = outcome.map(|()| Done::PLAIN).map_err(RequestError::from);

@@ -192,7 +192,7 @@ fn place_of(query: &UploadQuery) -> HttpResult<Place> {
 /// Streams the upload's progress as one JSON object per line. An upload that fails at once gets an error status instead.
 async fn stream_progress(mut progress: Receiver<Progress>) -> Response {
     let first = match progress.recv().await {
-        Some(Progress::Failed { error }) => return refused(ErrorCode::UploadRefused, &error),
+        Some(Progress::Failed { error }) => return refused(ErrorCode::UploadRefused, error),
         None => return refused(ErrorCode::Unavailable, "the song was not added; try again"),
         first => first,
     };

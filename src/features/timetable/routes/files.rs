@@ -24,6 +24,7 @@ use crate::features::timetable::request::{CheckMusic, GetSituation, GetTimetable
 use crate::features::timetable::{find_zone, problems, warnings};
 use crate::reporting::monitor::problem::Condition;
 use lanradio_core::site::Guard;
+use lanradio_core::wording::Wording;
 use lanradio_media::text::as_text;
 use lanradio_timetable::calendar_import::{Options, Plan};
 use lanradio_timetable::spreadsheet::{self, Defaults};
@@ -139,17 +140,22 @@ fn compare_sheet(
         rooms: given.room.clone(),
         ignores_unknown: given.ignore_unknown,
     };
-    let mut sheet = spreadsheet::read(file, as_text, &defaults)?;
+    let sheet = spreadsheet::read(file, as_text, &defaults)?;
     let is_coming = |name: &str| given.new_sound.iter().any(|new| is_same_name(new, name));
     for (line, rule) in &sheet.rules {
         if let Some(name) = rule.sound().filter(|name| !is_coming(name)) {
             let checked = table.check_sound(name);
-            checked.map_err(|error| invalid(format!("line {line}: {error}")))?;
+            checked.map_err(|error| {
+                let why = RequestError::from(error).wording();
+                RequestError::new(
+                    ErrorCode::InvalidRequest,
+                    why.map(|why| format!("line {line}: {why}")),
+                )
+            })?;
         }
     }
-    sheet
-        .warnings
-        .extend(unadopted_zone(table, given.zone.as_deref()));
+    let mut warnings = Vec::from_iter(sheet.warnings.into_iter().map(Wording::from));
+    warnings.extend(unadopted_zone(table, given.zone.as_deref()));
     let rules = Vec::from_iter(sheet.rules.into_iter().map(|(_, rule)| rule));
     let replace = Replace::of(given.replace, given.replace_types);
     let changes = RuleChanges::new(table, &rules, replace)?;
@@ -165,7 +171,7 @@ fn compare_sheet(
     };
     let import = SheetImport {
         edit: Done {
-            warnings: sheet.warnings,
+            warnings,
             rules: existing.iter().map(|(old, _)| old.id.to_string()).collect(),
             added: added.len(),
             removed: removed.len(),
@@ -182,8 +188,9 @@ fn compare_sheet(
 }
 
 /// The warnings about the music, the rooms and the stations of rules that are not added yet.
-async fn review(client: &RouteClient, mut rules: Vec<Rule>) -> Result<Vec<String>, RequestError> {
-    let mut warnings = client.call(CheckMusic(rules.clone())).await?;
+async fn review(client: &RouteClient, mut rules: Vec<Rule>) -> Result<Vec<Wording>, RequestError> {
+    let of_music = client.call(CheckMusic(rules.clone())).await?;
+    let mut warnings = Vec::from_iter(of_music.into_iter().map(Wording::from));
     let situation = client.call(GetSituation).await?;
     off_thread(move || {
         for rule in &mut rules {
@@ -226,7 +233,7 @@ async fn assign_days(client: &RouteClient, file: Vec<u8>, given: CalendarQuery) 
     });
     let plan = planned.await??;
     let types = plan.day_types().into_iter();
-    let mut notes = plan.warnings.clone();
+    let mut notes = Vec::from_iter(plan.warnings.iter().cloned().map(Wording::from));
     notes.extend(types.filter_map(|day_type| warnings::of_day_type(&table, day_type)));
     let edit = if given.dry_run {
         Done {

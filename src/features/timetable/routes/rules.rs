@@ -13,6 +13,7 @@ use crate::features::timetable::arguments::{RuleFields, first_zone, unadopted_zo
 use crate::features::timetable::report::Done;
 use crate::features::timetable::request::{EditTimetable, Trial, TryRule};
 
+use lanradio_core::wording::Wording;
 use lanradio_timetable::{Edit, Rule, RuleId};
 
 /// These commands name their rules by id, so a rule's label or music selects nothing.
@@ -185,9 +186,9 @@ pub(crate) struct BellTried {
     /// Always false.
     stored: bool,
     /// Sentences about the addressed rooms in which it does not ring.
-    #[serde(flatten, with = "crate::api::plain::warnings")]
-    #[cfg_attr(test, schemars(with = "crate::api::plain::Warnings"))]
-    warnings: Vec<String>,
+    #[serde(flatten, with = "crate::api::warnings")]
+    #[cfg_attr(test, schemars(with = "crate::api::warnings::Warnings"))]
+    warnings: Vec<Wording>,
 }
 
 impl Command for TryNow {

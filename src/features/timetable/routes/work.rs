@@ -19,6 +19,7 @@ use crate::features::timetable::situation::{Confirmed, zone_of};
 use crate::features::timetable::{problems, warnings};
 use crate::reporting::monitor::problem::Condition;
 use lanradio_core::site::Guard;
+use lanradio_core::wording::Wording;
 use lanradio_timetable::{Edit, Rule, Timetable};
 
 /// The values of the timetable's commands that could select no rule, day or room.
@@ -55,7 +56,7 @@ pub(super) async fn table(
 pub(super) async fn edit(
     cx: &Context<EditTimetable>,
     edit: Edit,
-    warning: Option<String>,
+    warning: Option<Wording>,
 ) -> Result<Done, RequestError> {
     apply(
         &cx.client,
@@ -73,7 +74,7 @@ pub(super) async fn apply(
     number: u64,
     guard: Guard,
     edit: Edit,
-    notes: Vec<String>,
+    notes: Vec<Wording>,
 ) -> Result<Done, RequestError> {
     let concern = Concern::of(&edit);
     let edit = Box::new(edit);
@@ -162,7 +163,7 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
             let never = (!is_due && situation.trusted_time().is_some())
                 .then(|| warnings::of_idle_rules(&rules));
             let open = (!situation.has_passphrase).then(|| {
-                "the site has no passphrase, so anybody on this network can change the timetable; create one with lanradio key".into()
+                Wording::with_command("the site has no passphrase, so anybody on this network can change the timetable", "; create one with lanradio key")
             });
             if let [rule] | [rule, _] = rules[..] {
                 done.warnings.extend(warnings::of_new_rule(situation, rule));
@@ -179,7 +180,11 @@ fn done(confirmed: &Confirmed, concern: &Concern) -> Done {
                 .and_then(|name| warnings::of_day_type(table, name));
             done.warnings.extend(silent);
         }
-        Concern::Alarm => done.warnings.extend(problems::of_alarm(&situation.view)),
+        Concern::Alarm => done.warnings.extend(
+            problems::of_alarm(&situation.view)
+                .into_iter()
+                .map(Wording::from),
+        ),
         Concern::Nothing => {}
     }
     done

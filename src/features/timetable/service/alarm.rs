@@ -50,7 +50,9 @@ impl Alarm {
                 Output::Amend(changes) => cx.site.amend(changes),
                 // Only a forged counter refuses this, and the raise stays ended anyway.
                 Output::Held(alarm) => {
-                    outputs.push_back(Notice::Warning(of_held_alarm(&alarm).warning()).into());
+                    outputs.push_back(
+                        Notice::Warning(of_held_alarm(&alarm).warning().to_string()).into(),
+                    );
                     outputs.push_back(Notice::Timetable(TimetableNotice::HeldAlarm(alarm)).into());
                 }
             }

@@ -15,6 +15,7 @@ use crate::features::timetable::report::{self, Bell, Log};
 use crate::features::timetable::request::OwnLog;
 use crate::network::http_client::{Home, HttpClient, Job};
 use lanradio_core::site::{SpeakerView, View};
+use lanradio_core::wording::Wording;
 use lanradio_sys::{random, thread};
 use lanradio_timetable::Timetable;
 use lanradio_timetable::bells::{self, Line, Outcome, Room, RoomLog};
@@ -180,15 +181,15 @@ fn absence(speaker: &SpeakerView) -> &'static str {
     }
 }
 
-fn warning(speaker: &SpeakerView) -> String {
-    let remedy = if speaker.is_online() {
-        "run lanradio doctor there"
-    } else {
-        "switch it on to see its bells"
-    };
-    format!(
-        "the log of {} is missing, because it {}; {remedy}",
-        speaker.name,
+fn warning(speaker: &SpeakerView) -> Wording {
+    let name = &speaker.name;
+    let text = format!(
+        "the log of {name} is missing, because it {}",
         absence(speaker)
-    )
+    );
+    if speaker.is_online() {
+        Wording::with_command(text, "; run lanradio doctor there")
+    } else {
+        format!("{text}; switch it on to see its bells").into()
+    }
 }

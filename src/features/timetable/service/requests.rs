@@ -23,6 +23,7 @@ use crate::features::timetable::warnings;
 use crate::reporting::monitor::problem::Condition;
 
 use lanradio_core::site::{self, Changes, Confirmation, Guard};
+use lanradio_core::wording::Wording;
 use lanradio_timetable::sounds::Recording;
 use lanradio_timetable::states::Source;
 use lanradio_timetable::{Action, Edit, Effect, Refusal, Rule, alarm};
@@ -252,8 +253,9 @@ impl TimetableService {
             removed: effect.removed,
             warnings: of_music
                 .into_iter()
-                .chain(warnings::of_enabled(&effect.enabled))
                 .chain(effect.warnings)
+                .map(Wording::from)
+                .chain(warnings::of_enabled(&effect.enabled))
                 .collect(),
         };
         Ok((site_edit(effect.changes, effect.what), edited))
@@ -281,10 +283,7 @@ impl TimetableService {
         cx: &mut Context<'_>,
     ) {
         let Some(rule) = self.table.rule(id) else {
-            let why = format!(
-                "there is no rule with that id; compare {id} with the list of lanradio schedule"
-            );
-            return reply.refuse(Refusal::NotFound(why).into());
+            return reply.refuse(Refusal::no_such_rule(id).into());
         };
         let now = cx.now();
         match &rule.action {

@@ -47,7 +47,7 @@ impl RoomTrials {
             return Some(reply.map(|songs: Enqueued| Trial::Music(songs.into())));
         }
         if !rule.rooms.is_empty() && speakers_of(rule, &site.view()).next().is_none() {
-            let why = "none of this rule's rooms is running and can be moved; see lanradio rooms";
+            let why = "none of this rule's rooms is running and can be moved; switch one on";
             reply.refuse(RequestError::Invalid(why.into()));
             return None;
         }

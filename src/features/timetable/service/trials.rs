@@ -10,7 +10,7 @@ use super::sounds::Sounds;
 use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::api::request::{Call, Reply};
-use crate::features::announce::outgoing::sanitized;
+use crate::features::announce::outgoing::{self, sanitized};
 use crate::features::library::request::Enqueue;
 use crate::features::site::at_station::AtStation;
 use crate::features::site::edits::NO_TICKET;
@@ -82,7 +82,7 @@ impl Trials {
         for trial in self.waiting.extract_if(.., is_due) {
             let Some(packets) = sounds.for_bell(&trial.sound) else {
                 trial.purpose.refuse(RequestError::System(format!(
-                    "this computer does not have the sound {} yet; try again, or see the warnings of lanradio schedule",
+                    "this computer does not have the sound {} yet; try again, or see the timetable's warnings",
                     sanitize(&trial.sound)
                 )));
                 continue;
@@ -90,12 +90,13 @@ impl Trials {
             match (trial.purpose.audience(site), trial.purpose) {
                 (Ok(audience), TrialPurpose::Bell(_, reply)) => {
                     let rooms = sanitized(&audience.reached(&[]));
-                    let mut warnings = sanitized(&audience.warnings(&[]));
+                    let mut warnings = outgoing::warnings(&audience, &[]);
                     if sounds.get(&trial.sound).is_none() {
                         let sound = sanitize(&trial.sound);
-                        warnings.push(format!(
-                            "the sound {sound} is missing, so this is the built-in bell"
-                        ));
+                        warnings.push(
+                            format!("the sound {sound} is missing, so this is the built-in bell")
+                                .into(),
+                        );
                     }
                     let reply = reply.map(|()| Trial::Bell { rooms, warnings });
                     outputs.push_back(Output::Announce(audience, packets.to_vec(), reply));
@@ -199,8 +200,9 @@ fn audience_of(rule: &Rule, site: &Site) -> Result<Audience, RequestError> {
     let audience = Audience::of(&Address::Rooms(ids.collect()), &view)?;
     if audience.peers().is_empty() {
         Err(RequestError::Invalid(
-                "no running room is addressed by this rule; lanradio rooms shows which are offline or off".into(),
-            ))
+            "no running room is addressed by this rule; check which rooms are offline or off"
+                .into(),
+        ))
     } else {
         Ok(audience)
     }

@@ -60,7 +60,10 @@ pub(super) fn actions(view: &View, command: &Command, now: Instant) -> Result<Ve
                 .collect()
         }
         Command::Turn(_) if view.outputs().next().is_none() => {
-            return Err(Ack::new(AckCode::System, RequestError::NoRooms.to_string()));
+            return Err(Ack::new(
+                AckCode::System,
+                RequestError::NoRooms.wording().to_string(),
+            ));
         }
         Command::Turn(change) => vec![Action::AllRooms(*change)],
         Command::Switch(output, is_on) => {

@@ -79,7 +79,7 @@ fn announcing(
 fn cancel(server: &HttpServer, body: &str) -> Result<String, (u16, String)> {
     match ask(server, "/api/v1/announce/cancel", Some(body.as_bytes())) {
         Ok(body) => Ok(String::from_utf8(body).unwrap()),
-        Err(FetchError::Refused { status, why, .. }) => Err((status, why)),
+        Err(FetchError::Refused { status, why, .. }) => Err((status, why.to_string())),
         Err(error) => panic!("{error}"),
     }
 }

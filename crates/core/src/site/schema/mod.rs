@@ -13,6 +13,7 @@ use super::document::{Changes, Document};
 use super::networks::{self, Network};
 use super::refusal::Refusal;
 use super::room_settings::{CHANNEL, DELAY, ROOM_SETTINGS, RoomSetting, RoomValues};
+use crate::wording::check_line;
 use lanradio_wire::NodeId;
 use lanradio_wire::control::MAX_NAME_BYTES;
 use lanradio_wire::room::{MAX_VOLUME, Volume};
@@ -436,13 +437,11 @@ pub(super) fn is_name(text: &str) -> bool {
 /// Validates a name that a user has chosen, and trims it.
 pub(super) fn checked_name(name: &str) -> Result<&str, Refusal> {
     let name = name.trim();
-    if is_name(name) && !name.is_empty() {
-        Ok(name)
-    } else {
-        Err(Refusal::Invalid(format!(
-            "use a name of 1 to {MAX_NAME_BYTES} bytes, without control characters"
-        )))
+    if name.is_empty() {
+        return Err(Refusal::Invalid("the name is empty; enter one".into()));
     }
+    check_line("the name", name, MAX_NAME_BYTES).map_err(Refusal::Invalid)?;
+    Ok(name)
 }
 
 pub(super) fn text(text: &str) -> Value {

@@ -155,7 +155,7 @@ fn position(reference: &str) -> Option<(u32, u32)> {
 }
 
 fn too_large(reason: &str) -> Refusal {
-    Refusal::Full(format!(
+    Refusal::full(format!(
         "the workbook {reason}; copy the cells with the times into a new workbook, or save their sheet as CSV"
     ))
 }

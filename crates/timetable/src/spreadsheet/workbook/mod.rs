@@ -77,7 +77,7 @@ pub(super) fn read(file: &[u8]) -> Result<Worksheet, Refusal> {
 /// Adds the name of the sheet to a refusal.
 pub(super) fn in_sheet(name: &str, mut refusal: Refusal) -> Refusal {
     let (Refusal::Invalid(text) | Refusal::NotFound(text) | Refusal::Full(text)) = &mut refusal;
-    *text = format!("sheet {}, {text}", quoted(name));
+    *text = text.map(|text| format!("sheet {}, {text}", quoted(name)));
     refusal
 }
 
@@ -113,12 +113,12 @@ fn choose(candidates: &[Candidate]) -> Result<&Candidate, Refusal> {
     let (visible, hidden): (Vec<_>, Vec<_>) = with_times.partition(|sheet| sheet.is_visible);
     match (&visible[..], &hidden[..]) {
         ([only], _) => Ok(only),
-        ([_, ..], _) => Err(Refusal::Invalid(format!(
+        ([_, ..], _) => Err(Refusal::invalid(format!(
             "several sheets have times: {}; hide all but one and import each in turn with its days, \
              or move all rows to one sheet with a column \"day type\" or \"days\"",
             listed(visible.into_iter())
         ))),
-        ([], [first, ..]) => Err(Refusal::Invalid(format!(
+        ([], [first, ..]) => Err(Refusal::invalid(format!(
             "only hidden sheets have times; unhide the one to import, such as {}",
             quoted(&first.name)
         ))),
@@ -127,9 +127,7 @@ fn choose(candidates: &[Candidate]) -> Result<&Candidate, Refusal> {
             .iter()
             .find(|sheet| sheet.is_visible)
             .ok_or_else(|| {
-                Refusal::Invalid(
-                    "the workbook has no times; write one in each row, like 08:05".into(),
-                )
+                Refusal::invalid("the workbook has no times; write one in each row, like 08:05")
             }),
     }
 }

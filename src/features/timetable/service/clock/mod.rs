@@ -9,6 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::context::{Context, Output, Outputs};
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::base::debug::{Flaw, has_flaw};
 use crate::reporting::monitor::problem::Condition;
@@ -119,7 +120,12 @@ impl Clock {
     ) -> Result<(), RequestError> {
         let (machine, now) = self.read_system_clock(cx);
         let set = machine.set_time(time, now);
-        set.map_err(|refusal| RequestError::Invalid(sentences::of_refusal(refusal, cx.site)))?;
+        set.map_err(|refusal| {
+            RequestError::new(
+                ErrorCode::InvalidRequest,
+                sentences::of_refusal(refusal, cx.site),
+            )
+        })?;
         self.advance(cx, outputs);
         Ok(())
     }
@@ -220,7 +226,9 @@ impl Clock {
         let before = std::mem::replace(&mut self.reported_problems, problems.clone());
         for problem in problems {
             if !before.iter().any(|old| old.is_same(problem)) {
-                outputs.push_back(Notice::Warning(self.describe(problem, site).warning()).into());
+                outputs.push_back(
+                    Notice::Warning(self.describe(problem, site).warning().to_string()).into(),
+                );
             }
         }
     }

@@ -188,9 +188,11 @@ impl Music {
     /// A warning if the last check has found only a single song for a name without a kind.
     pub(super) fn doubt_about(&self, name: &Name) -> Option<String> {
         match &self.checked.get(name)?.finding {
-            Finding::SingleSong(title) => {
-                Some(problems::of_single_song(&name.text, title).warning())
-            }
+            Finding::SingleSong(title) => Some(
+                problems::of_single_song(&name.text, title)
+                    .warning()
+                    .to_string(),
+            ),
             _ => None,
         }
     }

@@ -20,6 +20,7 @@ use crate::reporting::notice::Notice;
 pub(crate) use encoding::{EncoderThreads, SoundEncoder};
 use lanradio_core::site::Site;
 use lanradio_core::station::random::Random;
+use lanradio_core::wording::Wording;
 use lanradio_sys::thread::ThreadError;
 use lanradio_timetable::sounds::{self, Copies, DiskJob, FetchFailure, Peer, Recording, entry_for};
 use lanradio_timetable::{Action, Sound, SoundId, Timetable};
@@ -126,13 +127,16 @@ impl Sounds {
                     format!(
                         "the sound {name} is not copied, because the sounds exceed their limit"
                     ),
-                    "remove one with lanradio schedule sound remove NAME",
+                    Wording::with_command(
+                        "remove one",
+                        " with lanradio schedule sound remove NAME",
+                    ),
                 ));
             } else if !is_new && self.copies.is_lost(*id) {
                 conditions.push(Condition::new(
                     Code::CannotRing,
                     format!("no running computer has the sound {name}, so a built-in one rings in its place"),
-                    "switch on one that stores it, or upload the file again with lanradio schedule sound replace NAME FILE",
+                    Wording::with_command("switch on one that stores it, or upload the file again", " with lanradio schedule sound replace NAME FILE"),
                 ));
             }
         }
@@ -149,7 +153,10 @@ impl Sounds {
             .collect();
         if let Some(rooms) = list(lacking.into_iter()).filter(|_| !is_new && available != 0) {
             let text = format!("some sounds have not reached {rooms}");
-            let remedy = "if this lasts, run lanradio doctor there";
+            let remedy = Wording::with_command(
+                "if this lasts, check the network",
+                ", or run lanradio doctor there",
+            );
             conditions.push(Condition::new(Code::CannotRing, text, remedy).about("sounds"));
         }
         conditions
