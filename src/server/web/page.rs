@@ -177,13 +177,13 @@ pub(super) fn describe(api: &mut Description) {
 }
 
 /// `GET /`.
-async fn page(client: RouteClient) -> Response {
+async fn page(client: RouteClient, request: HeaderMap) -> Response {
     let headers = [
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::CACHE_CONTROL, "no-store"),
     ];
     let html = html(client.shared.node.keys().is_some());
-    (headers, content("text/html; charset=utf-8", html)).into_response()
+    (headers, compressed("text/html; charset=utf-8", html, &request)).into_response()
 }
 
 fn html(has_passphrase: bool) -> String {
@@ -212,10 +212,7 @@ fn is_loaded_later(name: &str) -> bool {
 /// `GET /page/{digest}/{name}`.
 async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) -> Response {
     let is_current = FOLDER.strip_prefix("/page/") == Some(&digest);
-    let caching = [
-        (header::CACHE_CONTROL, "max-age=31536000, immutable"),
-        (header::VARY, "accept-encoding"),
-    ];
+    let caching = [(header::CACHE_CONTROL, "max-age=31536000, immutable")];
     if is_current && name == ICON.0 {
         return (caching, content("image/png", ICON.1)).into_response();
     }
@@ -230,13 +227,18 @@ async fn file(Path((digest, name)): Path<(String, String)>, headers: HeaderMap) 
         Some("json") => "application/manifest+json",
         _ => JAVASCRIPT,
     };
-    let text = served(&name, source);
-    if !accepts_deflate(&headers) {
-        return (caching, content(kind, text)).into_response();
+    (caching, compressed(kind, served(&name, source), &headers)).into_response()
+}
+
+/// A response with `text`, which is compressed if the headers of the `request` allow that.
+fn compressed(kind: &'static str, text: String, request: &HeaderMap) -> Response {
+    let vary = [(header::VARY, "accept-encoding")];
+    if !accepts_deflate(request) {
+        return (vary, content(kind, text)).into_response();
     }
-    let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
+    let bytes = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
     let encoding = [(header::CONTENT_ENCODING, "deflate")];
-    (caching, encoding, content(kind, compressed)).into_response()
+    (vary, encoding, content(kind, bytes)).into_response()
 }
 
 /// Whether the client accepts `deflate` without a weight, as browsers do. A weight may be meant as a refusal, so it gets plain text.
@@ -361,7 +363,7 @@ mod tests {
 
     #[test]
     fn the_page_is_small() {
-        let mut sent_bytes = html(false).len();
+        let mut sent_bytes = compress_to_vec_zlib(html(false).as_bytes(), COMPRESSION_LEVEL).len();
         for (name, _) in FILES {
             let (_, compressed) = fetch(digest(), name, "gzip, deflate");
             let inflated = miniz_oxide::inflate::decompress_to_vec_zlib(&compressed).unwrap();
