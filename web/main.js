@@ -6,7 +6,7 @@ import { browserLanguage, loadLanguage } from './model/language.js';
 import { startListening } from './model/listening.js';
 import { followAddress, leaveGuard } from './model/route.js';
 import { recallPassword } from './model/signing.js';
-import { subscribe } from './model/store.js';
+import { subscribe, update } from './model/store.js';
 import { html, render } from './vendor.js';
 import { App } from './views/app.js';
 
@@ -28,5 +28,9 @@ connect().then(() => handOver?.isFailover && reportFailover(handOver.unsent));
 addEventListener('popstate', leaveGuard);
 // Scanning the QR code in an open page changes only the part of the address that has the password.
 addEventListener('hashchange', () => arrive() && connect());
-addEventListener('storage', () => recallPassword() && connect());
+addEventListener('storage', () => {
+  if (!recallPassword()) return;
+  update({ sheet: null });
+  connect();
+});
 document.addEventListener('visibilitychange', connect);

@@ -188,6 +188,12 @@ impl RequestError {
                 | timetable::Refusal::NotFound(why)
                 | timetable::Refusal::Full(why),
             ) => return why.clone(),
+            // The web page names a playlist by its id, which would mean nothing to its user.
+            Self::NoSuchPlaylist(name) | Self::Site(site::Refusal::NoSuchPlaylist(name))
+                if site::is_playlist_id(name) =>
+            {
+                return "that playlist has been deleted".into();
+            }
             Self::Site(refusal) => return refusal.wording(),
             Self::NotLocal => {
                 " with lanradio site networks (or with --page 0.0.0.0:7777, if this computer has an adapter on it)"

@@ -27,6 +27,8 @@ pub struct Item {
     pub first_frame: u64,
     /// Further addresses of the same radio, in the order in which to try them.
     pub mirrors: Box<[String]>,
+    /// The id of the saved radio whose address it is.
+    pub saved_radio: Option<Box<str>>,
     /// True if it is played next to other songs of its album, in the album's order.
     pub is_in_album: bool,
     /// True if a neighbour may be from its album. That is enough for an album gain in its tags, which the library does not list.

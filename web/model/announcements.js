@@ -6,6 +6,7 @@ import { remember } from './browser.js';
 import { command } from './commands.js';
 import { fetchOnce, Refusal } from './node.js';
 import { post, postFile } from './requests.js';
+import { roomOf } from './rooms.js';
 import { state, update } from './store.js';
 import { warningsOf } from './text.js';
 
@@ -24,7 +25,7 @@ export function chooseAnnouncing(changes) {
 export function chosenPlace() {
   const { target } = state.announcing;
   if (target === EVERYWHERE) return { everywhere: '' };
-  const room = state.site.rooms.find(room => room.id === target);
+  const room = roomOf(target);
   return room ? { room: [room.name] } : target ? null : {};
 }
 

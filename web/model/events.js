@@ -3,7 +3,7 @@
 /** @import { ResponseOf } from './request-types.js' */
 /** @import { Queue, QueueJson, Room, Site } from './types.js' */
 
-import { now } from './browser.js';
+import { now, remember } from './browser.js';
 import { command, commands, settle } from './commands.js';
 import { handleQueueChange } from './listening.js';
 import { call, findNode, Refusal, searches, urlOf } from './node.js';
@@ -11,7 +11,7 @@ import { get, post } from './requests.js';
 import { readRole } from './session.js';
 import { handleSignOuts, password, setPassword, signInId } from './signing.js';
 import { choiceOf, shownStation, showsOwnStation, toStation } from './stations.js';
-import { choose, EMPTY_QUEUE, EMPTY_SITE, isStaff, state, update } from './store.js';
+import { choose, EMPTY_QUEUE, EMPTY_SITE, isStaff, notify, state, update } from './store.js';
 
 /** A node sends an event at least every 5 s. After this long without one, the page checks on it. */
 const SILENCE_MS = 8000;
@@ -140,15 +140,18 @@ export async function signIn(typed) {
   if (password && state.role && !isStaff()) update({ lock: 'wrong' });
 }
 
-/** Signs this browser out at every address. That takes the password, so it stays until the site has confirmed. */
+/** Signs this browser out at every address. The request needs the password, so only this tab's memory keeps it until the site answers. */
 export async function signOut() {
-  if (await command(post('site/sign-out', { sign_in: signInId }), { lane: 'sign-out' })) await signIn('');
+  remember('password', '');
+  const isConfirmed = await command(post('site/sign-out', { sign_in: signInId }), { lane: 'sign-out' });
+  signIn('');
+  if (!isConfirmed) notify('Signed out at this address only, because no computer responded.');
 }
 
 searches.addEventListener('found', () => setTimeout(connect, 500));
 commands.addEventListener('answered', poll);
 setInterval(() => {
   // A locked page has no stream, so the silence makes it ask whether guests are admitted by now.
-  if (!document.hidden && now() - heardAt > SILENCE_MS) findNode();
+  if (!document.hidden && now() - heardAt > SILENCE_MS) (state.lock ? connect : findNode)();
   poll();
 }, POLL_MS);

@@ -2,6 +2,7 @@
 //
 // The format begins with `#instead,UNSENT,here=MS,key=PASSWORD,sign-in=ID`. The QR code has only `#key=PASSWORD`.
 
+import { chooseAnnouncing } from './announcements.js';
 import { t } from './language.js';
 import { password, setPassword, signInId } from './signing.js';
 import { choiceOf, shownStation } from './stations.js';
@@ -37,7 +38,8 @@ export const followLink = origin => location.assign(`${origin}/#${passedOn()}`);
 
 function passedOn() {
   const station = shownStation();
-  const fields = { key: password, 'sign-in': signInId, ...(station && choiceOf(station.name)), view: location.hash };
+  const announcing = { announce: state.announcing.target, chime: state.announcing.hasChime };
+  const fields = { key: password, 'sign-in': signInId, ...(station && choiceOf(station.name)), ...announcing, view: location.hash };
   return Object.entries(fields)
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join();
@@ -52,6 +54,8 @@ export function takeHandOver() {
   history.replaceState(null, '', view?.startsWith('#/') ? `/${view}` : '/');
   if (key) setPassword(key, fields.get('sign-in'));
   if (station !== null) choose({ station, room: room ?? '' });
+  const target = fields.get('announce');
+  if (target !== null) chooseAnnouncing({ target, hasChime: fields.get('chime') === 'true' });
   update({ earlierMs: Number(here ?? state.earlierMs) || 0 });
   return { wasListening: here !== null, isFailover: sign === 'instead', unsent: Number(unsent) || 0 };
 }

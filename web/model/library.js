@@ -48,7 +48,10 @@ export async function rescan() {
  * @param {string} name
  * @param {LibraryChoice} choice
  */
-export const createPlaylist = (name, choice = { songs: [] }) => submit(post('playlists/save', { name, ...choice }), `Created “${name}”`);
+export async function createPlaylist(name, choice = { songs: [] }) {
+  const response = await sendEdit(post('playlists/save', { name, ...choice }));
+  return confirmChange(`${response.replaced ? 'Replaced' : 'Created'} “${name}”`, response);
+}
 
 /**
  * @param {Playlist} playlist

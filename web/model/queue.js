@@ -96,21 +96,17 @@ export async function playNow(song) {
 
 /** @param {Entry} song */
 export async function playNext(song) {
-  if (await move(song, 0)) notify(`“${titleOf(song)}” ${whenNextPlays()}`);
+  if (await move(song, 0)) notify(`“${titleOf(song)}” ${whyItWaits() || 'plays next'}`);
 }
 
 /**
  * What keeps a song of the queue waiting, as the end of a sentence; empty if nothing does.
  * @param {string | null} [song] Its id, if it may be the current song itself.
  */
-export function whyItWaits(song) {
-  const queue = shownQueue();
+export function whyItWaits(song, queue = shownQueue()) {
   if (!queue.held_by || (song && song === playingOf(queue)?.id)) return '';
   return `waits until you skip ${{ radio: 'the radio', live: 'the live sound', repeat: 'the song on repeat' }[queue.held_by]}`;
 }
-
-/** When the next song of the queue plays, as the end of a sentence. */
-export const whenNextPlays = () => whyItWaits() || 'plays next';
 
 export function togglePause() {
   const queue = shownQueue();

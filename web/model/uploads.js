@@ -7,7 +7,7 @@
 import { randomId } from './browser.js';
 import { refusalText, t } from './language.js';
 import { findNode, isVisiting, urlOf } from './node.js';
-import { whenNextPlays } from './queue.js';
+import { whyItWaits } from './queue.js';
 import { postFile } from './requests.js';
 import { isGuest, state, update } from './store.js';
 import { duration } from './text.js';
@@ -59,13 +59,14 @@ export const forgetUploads = song => update({ uploads: state.uploads.filter(uplo
 export function listedUploads(isQueued) {
   const uploads = state.uploads.filter(upload => upload.isQueued === isQueued);
   if (!isQueued) return uploads;
-  const { songs, total, held_by } = state.queue;
+  const { songs, total } = state.queue;
+  const waits = whyItWaits(null, state.queue);
   const isWhole = songs.length >= total;
   return uploads.flatMap(upload => {
     if (upload.stage !== 'added' && upload.stage !== 'done') return upload;
     const place = songs.find(song => song.id === upload.song)?.state ?? (isWhole ? 'gone' : 'waiting');
     if (upload.stage === 'done' && (place === 'gone' || place === 'played')) return [];
-    return held_by && place === 'waiting' && !isGuest() ? { ...upload, note: `${upload.note}. It ${whenNextPlays()}.` } : upload;
+    return waits && place === 'waiting' && !isGuest() ? { ...upload, note: `${upload.note}. It ${waits}.` } : upload;
   });
 }
 

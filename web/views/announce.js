@@ -3,12 +3,16 @@
 import { announce, chooseAnnouncing, chosenPlace, EVERYWHERE, stopAnnouncements } from '../model/announcements.js';
 import { expected } from '../model/commands.js';
 import { t } from '../model/language.js';
+import { roomOf } from '../model/rooms.js';
 import { roomsLabel, stationLabel } from '../model/stations.js';
 import { isStaff, notify, state } from '../model/store.js';
 import { html, useState } from '../vendor.js';
 import { button, fileButton, withValue } from './parts.js';
 
-const stop = async () => (await stopAnnouncements()) && notify('Stopped the announcement');
+async function stop() {
+  const response = await stopAnnouncements();
+  if (response) notify(response.cancelled ? 'Stopped the announcement' : 'No announcement was playing');
+}
 
 export function announcementBanner() {
   const { announcements } = expected('queue');
@@ -37,7 +41,7 @@ export function Announce() {
   return html`<section id="announce" class="card stack" aria-labelledby="announce-title">
     <div class="words"><h2 id="announce-title">Announce</h2><small id="announced" aria-live="polite">${outcome}</small></div>
     <div class="tools">
-      <select aria-label="Where to announce" value=${target} onChange=${withValue(target => chooseAnnouncing({ target }))}>
+      <select aria-label="Where to announce" value=${roomOf(target)?.id ?? target} onChange=${withValue(target => chooseAnnouncing({ target }))}>
         <option value="">In ${stationLabel(stations.find(station => station.is_here)?.name ?? null)}</option>
         <option value=${EVERYWHERE}>Everywhere</option>
         ${!chosenPlace() && html`<option value=${target}>Choose where…</option>`}

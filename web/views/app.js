@@ -60,7 +60,7 @@ function Lock() {
     }
     <button class="pill filled">${t('Open')}</button>
     ${state.role && button(null, t('Continue without it'), () => signIn(''), { class: 'plain' })}
-  </form></main>`;
+  </form>${toast()}</main>`;
 }
 
 /** Says why this device sees nothing. Staff need the address to enter its network in the settings. */

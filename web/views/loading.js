@@ -38,7 +38,12 @@ export function useLoad(key, versions, load) {
       if (!isWanted) return;
       await load().then(
         value => setResult({ key, value, error: '' }),
-        error => setResult({ key, value: null, error: error.status === 404 ? t('This is not there any more.') : error.message }),
+        error =>
+          setResult(known =>
+            error.status === 404
+              ? { key, value: null, error: t('This is not there any more.') }
+              : { key, value: known.key === key ? known.value : null, error: error.message },
+          ),
       );
       if (isRepeat) await sleep(RELOAD_MS);
     });

@@ -1,5 +1,6 @@
 // The Playing tab: the current song, the queue, and what this device can do: listen, upload and share.
 
+import { pendingIf } from '../model/commands.js';
 import { signOut } from '../model/events.js';
 import { t } from '../model/language.js';
 import { setEarlier, toggleListening } from '../model/listening.js';
@@ -69,7 +70,8 @@ function viewerNotice() {
 
 function signInButton() {
   if (!isStaff()) return button('key', t('Staff sign-in'), () => update({ lock: 'wanted' }), { id: 'sign-in', class: 'plain more' });
-  return Boolean(password) && button('key', 'Sign out', signOut, { id: 'sign-out', class: 'plain more' });
+  const pending = pendingIf(change => change.route === 'site/sign-out');
+  return Boolean(password) && button('key', 'Sign out', signOut, { id: 'sign-out', class: `plain more ${pending}` });
 }
 
 export function Playing() {

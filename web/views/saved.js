@@ -19,7 +19,7 @@ import { call } from '../model/node.js';
 import { get } from '../model/requests.js';
 import { linkTo, replace } from '../model/route.js';
 import { isGuest, isStaff, state } from '../model/store.js';
-import { digits, dotted, isSameName, songCount, titleOf } from '../model/text.js';
+import { digits, dotted, songCount, titleOf } from '../model/text.js';
 import { html, useRef, useState } from '../vendor.js';
 import { input, NOT_BLANK, useFields } from './fields.js';
 import { songRow } from './items.js';
@@ -164,7 +164,7 @@ function RadioForm({ radio, revision }) {
   const save = (/** @type {number} */ revision) =>
     saveRadio({ name: name.trim(), address: address.trim(), instead_of: isGone ? undefined : shown?.name }, revision);
   const reload = async () => {
-    const present = (await call(get('radios'))).radios.find(other => isSameName(other.name, shown?.name ?? null));
+    const present = (await call(get('radios'))).radios.find(({ id }) => id === shown?.id);
     if (present) setShown(present);
     setGone(!present);
     return present ? dotted(present.name, present.address) : null;
@@ -189,16 +189,16 @@ function playableRadio(radio, revision) {
 
 export function Radios() {
   const { value, error } = useJson(get('radios'), JSON.stringify([state.site.revision, state.site.radios]));
-  const latest = useLatest(value?.radios.map(radio => playableRadio(radio, value.revision)) ?? [], [value]);
-  const radioRow = (/** @type {Playable} */ radio) => {
-    const find = () => latest.current.find(other => isSameName(other.name, radio.name));
-    const open = () => openPlayMenu({ ...radio, find });
-    return row({ key: radio.name, open, leading: radio.art, title: radio.name, details: radio.details });
+  const radios = new Map(value?.radios.map(radio => [radio.id, playableRadio(radio, value.revision)]));
+  const latest = useLatest(radios, [value]);
+  const radioRow = (/** @type {[string, Playable]} */ [id, radio]) => {
+    const open = () => openPlayMenu({ ...radio, find: () => latest.current.get(id) });
+    return row({ key: id, open, leading: radio.art, title: radio.name, details: radio.details });
   };
   const add = () => openSheet('New radio', '', () => html`<${RadioForm} />`);
   return [
     isStaff() && html`<div class="tools">${button('add', 'New radio', add)}</div>`,
-    html`<ul class="columns">${latest.current.map(radioRow)}</ul>`,
+    html`<ul class="columns">${[...radios].map(radioRow)}</ul>`,
     error && html`<p class="hint" role="alert">${error}</p>`,
     value && !value.radios.length && empty('radio', 'No radios yet', 'Save the address of an internet radio, and play it in any room.'),
   ];

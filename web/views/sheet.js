@@ -120,7 +120,7 @@ export function Form({ verb, submit, revision, reload, class: more, children }) 
     const site = await call(get('site'));
     const present = await reload?.(site);
     if (isStale || present === null) seen.current = site.revision;
-    if (present === null) return 'Somebody else has just renamed or removed this. Save again to add it anew.';
+    if (present === null) return 'Somebody else has just removed this. Save again to add it anew.';
     if (!isStale || !present) return error.message;
     return `Somebody else has just changed this to:\n${present}\nSave again to apply your changes to that.`;
   };

@@ -26,7 +26,10 @@ pub struct NotText;
 
 /// Sets the country whose code pages are preferred, by its two letters in lower case. Only the first call has an effect.
 pub fn set_country(country: [u8; 2]) {
-    COUNTRY.get_or_init(|| country);
+    // chardetng has no preference for a few countries, such as India, which would be as bad as no hint.
+    if EncodingDetector::tld_may_affect_guess(Some(&country)) {
+        COUNTRY.get_or_init(|| country);
+    }
 }
 
 /// The country whose code pages are preferred. It is a Western one unless another was set.
@@ -171,7 +174,8 @@ mod tests {
     }
 
     #[test]
-    fn country_stays_as_it_was_first_set() {
+    fn first_country_with_code_pages_stays() {
+        set_country(*b"in");
         set_country(WESTERN);
         set_country(*b"pl");
         assert_eq!(country(), WESTERN);

@@ -167,7 +167,7 @@ impl Machine for Computer {
         })
     }
 
-    fn save_key(&mut self, phrases: &Phrases) -> Result<(), AppError> {
+    fn save_key(&mut self, phrases: &Phrases) -> Result<Option<String>, AppError> {
         if let KeySource::System(path) = &self.config.key {
             // The error's own remedy, another key file, would not reach the service.
             key_file::write(path, phrases).map_err(|error| match error {
@@ -177,7 +177,7 @@ impl Machine for Computer {
         }
         match self.manager {
             // Starting the task always restarts it.
-            Manager::Task => Ok(()),
+            Manager::Task => Ok(None),
             Manager::System | Manager::User(_) => systemd::restart_running(),
         }
     }

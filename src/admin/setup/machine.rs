@@ -19,8 +19,9 @@ pub(super) trait Machine {
 
     /// The service's passphrase.
     fn key(&self) -> Result<Key, AppError>;
-    /// Stores the passphrase of a box whose key is [`Key::Missing`], and restarts the services that are running.
-    fn save_key(&mut self, phrases: &Phrases) -> Result<(), AppError>;
+    /// Stores the passphrase of a box whose key is [`Key::Missing`], and restarts the services that are running. Returns a note
+    /// about any that has stopped instead.
+    fn save_key(&mut self, phrases: &Phrases) -> Result<Option<String>, AppError>;
     /// Gives the user behind sudo a copy of the passphrase, unless that user has a key file.
     fn share_key(&mut self) -> Result<UserKey, AppError>;
     /// Looks for lanradio on other computers, with this passphrase or without one.

@@ -162,7 +162,7 @@ fn found(
     user: &mut dyn Dialogue,
 ) -> Result<(), AppError> {
     if let Some(given) = &answers.phrases {
-        return machine.save_key(given);
+        return save(given, machine, user);
     }
     if answers.declines_passphrase || user.is_attended() && !wants_passphrase(machine, user)? {
         user.say(OPEN);
@@ -172,7 +172,7 @@ fn found(
         first: key_file::draw()?,
         second: None,
     };
-    machine.save_key(&phrases)?;
+    save(&phrases, machine, user)?;
     let lanradio = machine.kind().lanradio();
     if user.is_attended() {
         user.say(&format!("This is the passphrase. The other computers will ask for it, and `{lanradio} key show` prints it again:"));
@@ -220,7 +220,7 @@ fn join(
                 user.say(&format!(
                     "The computer at {at} has accepted the passphrase."
                 ));
-                return machine.save_key(&phrases);
+                return save(&phrases, machine, user);
             }
             Joining::Failed(obstacle) => obstacle,
         };
@@ -287,4 +287,15 @@ fn ask_words(user: &mut dyn Dialogue) -> Result<Phrases, AppError> {
             });
         }
     }
+}
+
+fn save(
+    phrases: &Phrases,
+    machine: &mut dyn Machine,
+    user: &mut dyn Dialogue,
+) -> Result<(), AppError> {
+    if let Some(note) = machine.save_key(phrases)? {
+        user.say(&note);
+    }
+    Ok(())
 }

@@ -33,13 +33,15 @@ pub(super) fn check() -> Result<(), AppError> {
     Err(AppError::Refused(why))
 }
 
-/// Restarts those of the system's services that are running.
-pub(super) fn restart_running() -> Result<(), AppError> {
+/// Restarts those of the system's services that are running. Returns a note if the AirPlay speaker has refused to start again.
+pub(super) fn restart_running() -> Result<Option<String>, AppError> {
     Systemd::System.systemctl(&["try-restart", LISTENER, SENDERS])?;
-    // A speaker without a password refuses to start once there is a passphrase, which must not end the setup.
-    Systemd::System
-        .systemctl(&["try-restart", "--no-block", AIRPLAY])
-        .map(drop)
+    let has_stopped = Systemd::System
+        .systemctl(&["try-restart", AIRPLAY])
+        .is_err();
+    Ok(has_stopped.then(|| {
+        format!("AirPlay has stopped, because it now needs a password of its own. `journalctl -u {AIRPLAY}` says how to set one.")
+    }))
 }
 
 /// The instance of systemd that runs the service.

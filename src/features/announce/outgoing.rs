@@ -98,20 +98,18 @@ impl Outgoing {
         &self,
         receipts: &[Receipt],
         is_cancelled: bool,
-    ) -> (Notice, Option<String>) {
+    ) -> (Notice, Option<Wording>) {
         let verdict = self.audience.verdict(receipts);
         let [played, missed] = [verdict.played, verdict.missed].map(|names| sanitized(&names));
         let failure = match (&played[..], &missed[..]) {
             _ if is_cancelled => Some("the announcement was cancelled".into()),
             _ if verdict.is_success => None,
-            ([], []) => {
-                Some("no room has heard the announcement; switch on a room's computer".into())
-            }
-            ([], _) => Some("no room has heard the announcement".into()),
-            _ => Some(format!(
-                "the announcement did not play in {}",
-                missed.join(", ")
+            ([], []) => Some(Wording::with_command(
+                "no room has heard the announcement",
+                "; run lanradio listen in a room, or lanradio rooms to see which are off",
             )),
+            ([], _) => Some("no room has heard the announcement".into()),
+            _ => Some(format!("the announcement did not play in {}", missed.join(", ")).into()),
         };
         let notice = Notice::Announced {
             id: self.id,

@@ -339,7 +339,7 @@ impl AnnounceService {
         let warnings = one.outgoing.take_warnings(receipts);
         let (notice, failure) = one.outgoing.conclude(receipts, is_cancelled);
         if let (Some((_, reply)), Some(failure)) = (&one.upload, failure) {
-            reply.fail(Wording::join(&[&[failure.into()], &warnings[..]].concat(), "; ").plain());
+            reply.fail(Wording::join(&[&[failure], &warnings[..]].concat(), "; ").plain());
         }
         self.notices.extend(
             warnings

@@ -68,10 +68,7 @@ fn left_out(listing: &Listing, omission: &Omission) -> Condition {
             "the library leaves out {names} in the music folder {folder} of {computer} ({})",
             reason.cause()
         ),
-        Wording::with_command(
-            format!("{}", reason.remedy()),
-            "; lanradio library shows the paths",
-        ),
+        Wording::with_command(reason.remedy(), "; lanradio library shows the paths"),
     )
     .on_computer(computer)
     .about(format!("{} {reason:?}", listing.id))

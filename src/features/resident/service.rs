@@ -278,7 +278,8 @@ impl ResidentService {
                 }
                 (resume::Output::Write(key, value), _) => {
                     if let Err(refusal) = site.write(vec![(key, Some(value))]) {
-                        self.outputs.push_back(Output::Refused(refusal.to_string()));
+                        self.outputs
+                            .push_back(Output::Refused(refusal.wording().to_string()));
                     }
                 }
                 (resume::Output::Resumed, _) => self.outputs.push_back(Output::Resumed),

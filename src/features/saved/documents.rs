@@ -104,6 +104,8 @@ pub(crate) struct Radios {
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Radio {
+    /// Its id, which a rename does not change.
+    pub(crate) id: String,
     /// Its address, without the login. Only staff see it, because its query may contain a token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) address: Option<String>,

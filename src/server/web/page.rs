@@ -183,7 +183,11 @@ async fn page(client: RouteClient, request: HeaderMap) -> Response {
         (header::CACHE_CONTROL, "no-store"),
     ];
     let html = html(client.shared.node.keys().is_some());
-    (headers, compressed("text/html; charset=utf-8", html, &request)).into_response()
+    (
+        headers,
+        compressed("text/html; charset=utf-8", html, &request),
+    )
+        .into_response()
 }
 
 fn html(has_passphrase: bool) -> String {

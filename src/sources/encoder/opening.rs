@@ -182,12 +182,16 @@ fn open_from(file: &WatchedFile, trust: Trust, start: Duration) -> Result<Source
     if !is_stdin(file.path()) {
         return match ffmpeg::open_watched(file, trust, start) {
             // The usual remedies are commands, and an upload may come from a phone.
-            Err(
-                OpenError::NeedsFfmpeg { what }
-                | OpenError::Source(SourceError::NotAudio { what } | SourceError::Codec(what)),
-            ) if trust == Trust::Uploaded => Err(format!(
-                "is not audio that this computer can play ({what}): convert it to MP3 or FLAC"
+            Err(OpenError::NeedsFfmpeg { what }) if trust == Trust::Uploaded => Err(format!(
+                "is in a format that needs ffmpeg ({what}): convert it to MP3 or FLAC, or install ffmpeg on this computer"
             )),
+            Err(OpenError::Source(SourceError::NotAudio { what } | SourceError::Codec(what)))
+                if trust == Trust::Uploaded =>
+            {
+                Err(format!(
+                    "is not audio that this computer can play ({what}): convert it to MP3 or FLAC"
+                ))
+            }
             opened => with_sound(opened),
         };
     }

@@ -3,6 +3,8 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
+use lanradio_core::wording::Wording;
+
 /// Why an address yields no stream, or why a stream broke off.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RadioError {
@@ -19,7 +21,7 @@ pub(crate) enum RadioError {
     )]
     Private(String),
     #[error(
-        "this is an HLS stream, which ffmpeg would fetch unchecked; give the site a passphrase, or use the radio's MP3 or AAC address"
+        "this is an HLS stream, which ffmpeg would fetch unchecked; give the site a passphrase, use the radio's MP3 or AAC address, or send it from a terminal"
     )]
     HlsNeedsPassphrase,
     /// The name was not resolved, the connection failed, or the response broke off.
@@ -83,6 +85,17 @@ pub(crate) enum RadioError {
 }
 
 impl RadioError {
+    /// The message in both wordings.
+    pub(crate) fn wording(&self) -> Wording {
+        match self {
+            RadioError::Private(host) => Wording::new(
+                self.to_string(),
+                format!("{host} is a private or local address, and only public ones are played"),
+            ),
+            _ => self.to_string().into(),
+        }
+    }
+
     /// True if this node's own rules forbid the address.
     pub(crate) fn is_out_of_reach(&self) -> bool {
         matches!(

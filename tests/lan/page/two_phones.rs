@@ -225,11 +225,11 @@ fn rule_day_zone_or_radio_that_another_phone_has_changed_is_shown_before_it_is_r
         phone.shows(".row small", &["http://one.invalid/"]);
     }
 
-    // A radio that has lost its name meanwhile can be saved as a new one.
+    // A radio that has been removed meanwhile can be saved as a new one.
     show(&cafe.phones[1], "library/radios", &["Jazz", "Edit"]);
     cafe.studio.run("radio remove Jazz").exits(0);
     cafe.phones[1].tap("Save");
-    cafe.phones[1].wait("$('dialog [role=alert]').textContent.includes('renamed or removed')");
+    cafe.phones[1].wait("$('dialog [role=alert]').textContent.includes('just removed')");
     cafe.phones[1].save();
     cafe.stores(("radios", "/radios/0/address"), "http://one.invalid/");
 

@@ -15,7 +15,7 @@ import { useJson } from '../loading.js';
 import { button, empty, iconButton } from '../parts.js';
 import { problemNotes } from '../problems.js';
 import { askToRemove, removalLabel } from '../removal.js';
-import { Form, openSheet } from '../sheet.js';
+import { Form, openSheet, openSheetOf } from '../sheet.js';
 import { ask, group, setting } from './rows.js';
 
 /** @type {[BodyOf<'site/channel'>['channel'], string][]} */
@@ -168,10 +168,13 @@ function replacementNote(room) {
       : `To replace the offline computer and keep its settings, set up a new one and name it “${room.name}”.`;
   const successors = state.site.rooms.filter(other => mayReplace(other, room));
   const replace = (/** @type {Room} */ other) => () =>
-    openSheet(
-      `Replace ${room.name} with ${other.name}`,
-      `“${other.name}” (${computerOf(other)}) will be called “${room.name}”.`,
-      () => html`<${NameForm} room=${other} revision=${state.site.revision} name=${room.name} />`,
+    openSheetOf(
+      () => roomOf(room.id),
+      ({ name }) => ({
+        title: `Replace ${name} with ${other.name}`,
+        details: `“${other.name}” (${computerOf(other)}) will be called “${name}”.`,
+        content: html`<${NameForm} key=${name} room=${other} revision=${state.site.revision} name=${name} />`,
+      }),
     );
   return html`<p id="replacing" class="note words">${text}</p>
     ${

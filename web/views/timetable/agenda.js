@@ -22,9 +22,9 @@ import { nameOf, readSchedule, silence, siteNow } from '../../model/timetable/sc
 import { typeName } from '../../model/timetable/when.js';
 import { html, useEffect, useState } from '../../vendor.js';
 import { icon } from '../icons.js';
-import { useLoad } from '../loading.js';
+import { useLatest, useLoad } from '../loading.js';
 import { button, iconButton } from '../parts.js';
-import { item, openSheet } from '../sheet.js';
+import { item, openSheetOf } from '../sheet.js';
 import { openDay } from './days.js';
 import { MissedToday } from './log.js';
 import { detailsOf, entry, LongList, noRules, openRuleMenu } from './rules.js';
@@ -196,21 +196,22 @@ export function Today({ schedule }) {
     </section>`;
 }
 
-/**
- * @param {Schedule} schedule
- * @param {Day} day
- */
-const openDayMenu = (schedule, day) =>
-  openSheet(dayName(day.date), kindOf(schedule, day), () => [
+/** @param {{ schedule: Schedule, day: Day }} shown */
+const dayMenu = ({ schedule, day }) => ({
+  title: dayName(day.date),
+  details: kindOf(schedule, day),
+  content: [
     item(day.silent ? 'loud' : 'muted', day.silent ? schedule.words.playAgain : `Silence this day’s ${schedule.words.one}s`, () =>
       silence(schedule, day.date, !day.silent),
     ),
-    item('calendar', 'Change the kind of day', () => openDay(state.schedule ?? schedule, day.date)),
-  ]);
+    item('calendar', 'Change the kind of day', () => openDay(schedule, day.date)),
+  ],
+});
 
 /** @param {{ schedule: Schedule, day: Day }} props */
 function DayCard({ schedule, day }) {
   const [isOpen, setOpen] = useState(matchMedia(WIDE).matches);
+  const latest = useLatest({ schedule, day }, [schedule]);
   const [{ date, events, more }, blocks] = [day, blocksOf(day)];
   const times = [...new Set([events[0], !more && events[events.length - 1]].flatMap(event => (event ? timeOf(event.at) : [])))];
   const summary = events.length ? `${count(blocks.length + more, 'event')}, ${more ? 'from ' : ''}${times.join('–')}` : 'Nothing planned';
@@ -225,7 +226,7 @@ function DayCard({ schedule, day }) {
       ${
         isStaff() &&
         date >= (schedule.today ?? '') &&
-        iconButton('more', `More for ${dayName(date)}`, () => openDayMenu(schedule, day), { 'aria-haspopup': 'dialog' })
+        iconButton('more', `More for ${dayName(date)}`, () => openSheetOf(() => latest.current, dayMenu), { 'aria-haspopup': 'dialog' })
       }
     </header>
     ${isOpen && eventList(schedule, day, folded(schedule, blocks))}

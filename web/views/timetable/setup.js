@@ -78,19 +78,21 @@ function Sounds({ schedule }) {
   </div>`;
 }
 
-/** @param {Schedule | null} schedule Null while it is loading, for which the alarm does not wait. */
-export function openSetup(schedule) {
-  const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () =>
-    openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
-  openSheet('Timetable', '', () => [
-    schedule && [
-      item('upload', 'Import rules from a spreadsheet', () => openSheetImport(schedule)),
-      schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
-      item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
-      item('song', 'Sounds', opener('Sounds', Sounds)),
-      item('clock', 'Time zone', opener('Time zone', ZoneForm)),
-      html`<hr />`,
-    ],
-    !state.site.timetable?.alarm && item('alarm', 'Emergency alarm', openAlarm),
-  ]);
-}
+/** The alarm does not wait for the timetable to load. */
+export const openSetup = () =>
+  openSheet('Timetable', '', () => {
+    const { schedule } = state;
+    const opener = (/** @type {string} */ title, /** @type {unknown} */ view) => () =>
+      openSheet(title, '', () => html`<${view} schedule=${schedule} />`);
+    return [
+      schedule && [
+        item('upload', 'Import rules from a spreadsheet', () => openSheetImport(schedule)),
+        schedule.rules.length > 0 && item('download', 'Export the rules as a spreadsheet', exportRules),
+        item('calendar', 'Import holidays from a calendar', () => openCalendarImport(schedule)),
+        item('song', 'Sounds', opener('Sounds', Sounds)),
+        item('clock', 'Time zone', opener('Time zone', ZoneForm)),
+        html`<hr />`,
+      ],
+      !state.site.timetable?.alarm && item('alarm', 'Emergency alarm', openAlarm),
+    ];
+  });

@@ -90,7 +90,7 @@ export function Tab() {
   return html`<div class="timetable ${section.id === 'week' ? 'wide' : ''}">
     <header class="title">
       <h1>Timetable</h1>
-      ${isStaff() && iconButton('more', 'More for the timetable', () => openSetup(schedule), { 'aria-haspopup': 'dialog' })}
+      ${isStaff() && iconButton('more', 'More for the timetable', openSetup, { 'aria-haspopup': 'dialog' })}
     </header>
     <nav class="switch sections" aria-label="Timetable">
       ${SECTIONS.map(

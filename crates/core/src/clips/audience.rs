@@ -309,7 +309,10 @@ mod tests {
             for receipts in [&[][..], &[played(3)]] {
                 assert_eq!(
                     audience.warnings(receipts),
-                    ["Off is muted or at volume 0; lanradio volume turns it up"]
+                    [Wording::with_command(
+                        "Off is muted or at volume 0",
+                        "; lanradio volume turns it up"
+                    )]
                 );
             }
             assert!(audience.verdict(&[played(3)]).is_success);

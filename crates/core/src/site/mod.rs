@@ -93,7 +93,9 @@ pub use pending::Confirmation;
 use pending::Pending;
 pub use refusal::Refusal;
 pub use renames::{MIN_ID_DIGITS, Renames};
-pub use saved::{MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit};
+pub use saved::{
+    MAX_ADDRESS_BYTES, MAX_PLAYLIST_SONGS, Playlist, Radio, Saved, SavedEdit, is_playlist_id,
+};
 pub(crate) use schema::QUEUES;
 pub use schema::{
     Flags, Loan, MAX_CROSSFADE_MS, MAX_SLEEP_TIMER, MAX_WISH_LIMIT, OFF, Settings, Sleep, Tuning,

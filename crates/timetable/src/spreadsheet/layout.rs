@@ -12,7 +12,7 @@ use crate::refusal::Refusal;
 
 /// The remedy for several tables, whether they are beside or below each other.
 pub(super) const ONE_TABLE: &str = "put all rows below one header, without titles between them, and fill in a column \"day type\" \
-    (such as normal and short) or \"days\" (such as mon-thu and fri) on every row; or import each table from its own file, and give its days, such as \"short mon-fri\"";
+    (such as normal and short) or \"days\" (such as mon-thu and fri) on every row; or import each table from its own file, with the option for its days set to \"short mon-fri\" or the like";
 /// The header must be within this many rows of the top.
 const HEADER_ROWS: usize = 50;
 

@@ -362,8 +362,11 @@ impl Alarm {
 
 pub(crate) fn no_such_sound(name: &str) -> Refusal {
     Refusal::not_found(Wording::with_command(
-        format!("the site has no sound named {}", quoted(name)),
-        "; lanradio schedule sound lists them, and lanradio schedule sound add FILE stores one",
+        format!(
+            "the site has no sound named {}; choose another, or add it",
+            quoted(name)
+        ),
+        ": lanradio schedule sound lists them, and lanradio schedule sound add FILE stores one",
     ))
 }
 

@@ -124,10 +124,10 @@ impl Machine for FakeBox {
         Ok(self.key.clone().map_or(Key::Missing, Key::Present))
     }
 
-    fn save_key(&mut self, phrases: &Phrases) -> Result<(), AppError> {
+    fn save_key(&mut self, phrases: &Phrases) -> Result<Option<String>, AppError> {
         self.key = Some(phrases.clone());
         self.log.push("key".into());
-        Ok(())
+        Ok(None)
     }
 
     fn find_boxes(&mut self, phrases: Option<&Phrases>) -> Result<Boxes, AppError> {

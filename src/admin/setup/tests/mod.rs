@@ -313,7 +313,7 @@ fn host_name_is_not_stored_and_a_long_name_is_asked_again() {
     let mut machine = FakeBox::in_use("");
     attended(&mut machine, &[&"a".repeat(65), "", "", ""])
         .succeeds()
-        .shows("at most 64 bytes");
+        .shows("only 64 of them fit");
     assert_eq!(machine.name, None);
 }
 

@@ -156,7 +156,7 @@ fn announce(
                         link.transport.system.events.write(name, fields);
                     }
                     return failure
-                        .or(missed)
+                        .or(missed.map(|why| why.to_string()))
                         .map_or(Ok(()), |why| Err(AppError::Refused(why)));
                 }
                 Output::Send { .. } | Output::Room(..) | Output::Cancelled { .. } => {}

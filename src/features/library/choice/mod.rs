@@ -151,7 +151,7 @@ impl Choice {
                     .is_none_or(|file| file.missing() < songs.len());
                 (
                     has_any.then_some(songs),
-                    format!("the music of the playlist {name:?}"),
+                    format!("the music of the playlist {:?}", playlist.name(saved)),
                 )
             }
             Choice::Radio(_) | Choice::Address(_) => {

@@ -139,7 +139,7 @@ async fn list(
     Ok(json(&UploadPage {
         computer: library.computer(),
         lasting: refusal.is_none(),
-        warning: refusal.map(|refusal| refusal.to_string()),
+        warning: refusal.map(|refusal| refusal.wording().plain().into()),
         quota_bytes: space.quota_bytes,
         used_bytes: space.used_bytes,
         free_bytes: space.free_bytes(),

@@ -215,7 +215,18 @@ impl Command for SaveRadio {
         let Some(former) = instead_of else {
             return edit(&cx, SavedEdit::SaveRadio(name, address)).await;
         };
-        edit(&cx, SavedEdit::ChangeRadio(former, Radio { name, address })).await
+        edit(
+            &cx,
+            SavedEdit::ChangeRadio(
+                former,
+                Radio {
+                    name,
+                    address,
+                    ..Radio::default()
+                },
+            ),
+        )
+        .await
     }
 }
 

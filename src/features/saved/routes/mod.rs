@@ -129,6 +129,7 @@ async fn radios(client: RouteClient) -> HttpResult {
     let saved = client.call(GetSaved).await?;
     let is_staff = client.is_staff().await?;
     let all = saved.radios.iter().map(|radio| Radio {
+        id: radio.id.clone(),
         address: is_staff.then(|| radio.listed_address()),
         name: radio.name.clone(),
     });

@@ -41,7 +41,7 @@ pub(super) fn stream_of(
             let radio = saved
                 .radio(name)
                 .ok_or_else(|| RequestError::NoSuchRadio(name.clone()))?;
-            Stream::new(&radio.address, Some(&radio.name), reach).map(Some)
+            Stream::new(&radio.address, Some(radio), reach).map(Some)
         }
         _ => Ok(None),
     }

@@ -3,23 +3,20 @@
 //!
 //! A review runs only after an owner has gone or the library or a radio has changed, and checks a part of the queue in each turn.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::batches::{deviation, label_of};
 use super::streams::Stream;
-use crate::base::address::address_of;
 use crate::features::station::member::{Member, is_available, library_song};
 use crate::sources::encoder::Encoding;
-use crate::sources::item::Item;
 use crate::sources::radio::Reach;
 use lanradio_catalog::{Catalog, Song};
 use lanradio_core::doubling_delay::DoublingDelay;
 use lanradio_core::site::Saved;
 use lanradio_core::station::Node;
 use lanradio_core::station::queue::{Entry, EntryId, SharedEntry, SourceId};
-use lanradio_wire::directory::is_same_name;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{NodeId, Term};
 
@@ -39,7 +36,7 @@ pub(super) struct Review {
     /// The state that triggered the latest review.
     cause: Cause,
     /// The saved radios that this node may connect to.
-    radios: BTreeMap<SourceId, Stream>,
+    radios: Vec<Stream>,
     /// The radios that this node has just offered to adopt.
     pub(super) adopted_radios: Vec<EntryId>,
     /// The radios of this node that have just got another address.
@@ -78,7 +75,7 @@ impl Default for Review {
     fn default() -> Review {
         Review {
             cause: Cause::default(),
-            radios: BTreeMap::new(),
+            radios: Vec::new(),
             adopted_radios: Vec::new(),
             corrected_radios: Vec::new(),
             has_marked: false,
@@ -97,8 +94,8 @@ impl Review {
         let streams = saved
             .radios
             .iter()
-            .filter_map(|radio| Stream::new(&radio.address, Some(&radio.name), reach).ok());
-        let radios = streams.map(|stream| (stream.source, stream)).collect();
+            .filter_map(|radio| Stream::new(&radio.address, Some(radio), reach).ok());
+        let radios = Vec::from_iter(streams);
         if self.radios != radios {
             self.radios = radios;
             self.cause = Cause::default();
@@ -261,7 +258,10 @@ impl Review {
         if !entry.is_pick() || !self.cause.absent.contains(&entry.owner) {
             return false;
         }
-        let radio = entry.source.and_then(|source| self.radios.get(&source));
+        let radio = self
+            .radios
+            .iter()
+            .find(|radio| entry.source == Some(radio.source));
         match radio {
             Some(radio) => {
                 member.files.insert(entry.id, radio.item.clone());
@@ -278,15 +278,15 @@ impl Review {
         true
     }
 
-    /// Gives one of this node's picks the address that is now saved under its radio's name. Returns whether it had another.
+    /// Gives one of this node's picks the address that its saved radio has now. Returns whether it had another.
     fn correct_radio(&mut self, entry: &Entry, member: &mut Member) -> bool {
-        let is_radio = |item: &&Item| entry.is_pick() && address_of(&item.path).is_some();
-        let item = member.given_item(entry.id).filter(is_radio);
-        let Some(name) = item.and_then(|item| item.title.as_deref()) else {
-            return false;
-        };
-        let mut radios = self.radios.values();
-        let saved = radios.find(|radio| is_same_name(&radio.label.album, name));
+        let item = member.given_item(entry.id).filter(|_| entry.is_pick());
+        let id = item.map(|item| &item.saved_radio);
+        let saved = id.and_then(|id| {
+            self.radios
+                .iter()
+                .find(|radio| radio.item.saved_radio == *id)
+        });
         let Some(saved) = saved.filter(|saved| entry.source != Some(saved.source)) else {
             return false;
         };

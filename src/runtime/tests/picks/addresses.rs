@@ -5,7 +5,7 @@ use super::super::{flags, looped};
 use super::{JAZZ, is_playing, on_air, rooms, save_radio};
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::request::Stop;
-use lanradio_core::site::{Edit, SavedEdit};
+use lanradio_core::site::{Edit, Radio, SavedEdit};
 use lanradio_wire::command::Change;
 
 fn address(address: &str, when: When) -> Enqueue {
@@ -120,7 +120,14 @@ fn playing_radio_follows_its_corrected_address_also_through_a_takeover() {
         world.run(10.0);
         world.disk.set_stalled(is_silent);
         world.run(8.0);
-        let save = SavedEdit::SaveRadio("Jazz".into(), CORRECTED.into());
+        let save = SavedEdit::ChangeRadio(
+            "Jazz".into(),
+            Radio {
+                name: "Jazz FM".into(),
+                address: CORRECTED.into(),
+                ..Radio::default()
+            },
+        );
         world.edit_site(hall, Edit::Saved(save)).unwrap();
         world.run(0.5);
         world.disk.set_stalled(false);

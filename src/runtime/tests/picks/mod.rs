@@ -14,6 +14,7 @@ mod wishes;
 use std::time::Duration;
 
 use super::{Flags, Id, World, flags, looped, no_standby};
+use crate::api::code::ErrorCode;
 use crate::api::error::RequestError;
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::participant::Role;
@@ -389,10 +390,9 @@ fn unavailable_songs_and_forbidden_addresses_are_refused() {
     assert_eq!((result.ids.len(), result.skipped), (1, 1));
     for address in ["http://127.0.0.1/", "/etc/passwd", "-"] {
         let refused = world.enqueue(bar, Enqueue::new(1, Choice::Address(address.into())));
-        assert!(
-            matches!(refused, Err(RequestError::Invalid(_))),
-            "{address}"
-        );
+        let refused = refused.unwrap_err();
+        assert_eq!(refused.code(), ErrorCode::InvalidRequest, "{address}");
+        assert!(!refused.wording().plain().contains("--"), "{refused}");
     }
 }
 

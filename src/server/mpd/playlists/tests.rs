@@ -19,6 +19,7 @@ pub(in crate::server::mpd) fn saved() -> Saved {
         radios: vec![Radio {
             name: "FIP".into(),
             address: "http://me:secret@radio.test/fip".into(),
+            ..Radio::default()
         }],
     }
 }

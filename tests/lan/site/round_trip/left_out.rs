@@ -134,7 +134,7 @@ pub(super) const FIELDS: List = &[
         "it only tells a client when to ask again",
     ),
     (
-        "site#/revision site#/playlists/*/id radios#/revision schedule?*#/revision playlists?name=*#/entries/*",
+        "site#/revision site#/playlists/*/id radios#/radios/*/id radios#/revision schedule?*#/revision playlists?name=*#/entries/*",
         "they only tell an edit what its client has seen",
     ),
     (

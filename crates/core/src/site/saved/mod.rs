@@ -17,8 +17,8 @@ pub(super) use entries::replace_songs;
 use lanradio_wire::directory::is_same_name;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::site::{Field, Key, Value};
-pub use playlists::MAX_PLAYLIST_SONGS;
 use playlists::Playlists;
+pub use playlists::{MAX_PLAYLIST_SONGS, is_playlist_id};
 pub use radios::MAX_ADDRESS_BYTES;
 use radios::Radios;
 pub(super) use version_3::migrate;
@@ -54,6 +54,8 @@ pub struct Playlist {
 /// A saved internet radio station.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Radio {
+    /// Its id, which a rename does not change. An edit ignores it.
+    pub id: String,
     /// Its name.
     pub name: String,
     /// Its URL, which begins with `http://` or `https://` and may contain a password. It is still sealed if this node lacks the key.

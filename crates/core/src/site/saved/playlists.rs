@@ -278,10 +278,15 @@ impl<'a> Playlists<'a> {
     }
 }
 
+/// Whether `text` has the form of a playlist's id, which no name has.
+pub fn is_playlist_id(text: &str) -> bool {
+    let is_row = |row: &str| row.len() == 16 && row.bytes().all(|digit| digit.is_ascii_hexdigit());
+    text.strip_prefix(ID_PREFIX).is_some_and(is_row)
+}
+
 /// Checks a name that a playlist is to have. An id gets here only if its playlist is gone, and must not name a new one.
 fn checked_playlist_name(name: &str) -> Result<&str, Refusal> {
-    let is_row = |row: &str| row.len() == 16 && row.bytes().all(|digit| digit.is_ascii_hexdigit());
-    if name.strip_prefix(ID_PREFIX).is_some_and(is_row) {
+    if is_playlist_id(name) {
         return Err(Refusal::NoSuchPlaylist(name.into()));
     }
     checked_name(name)

@@ -7,6 +7,7 @@ use crate::site::document::{Changes, Document};
 use crate::site::refusal::Refusal;
 use crate::site::schema::checked_name;
 use crate::site::{logins, long_text};
+use crate::wording::check_line;
 use lanradio_wire::keys::Keyring;
 use lanradio_wire::site::{Field, Key, Stamp};
 
@@ -38,6 +39,7 @@ impl<'a> Radios<'a> {
             let text = long_text::read(document, RADIOS, row)?;
             let (name, address) = text.split_once('\n')?;
             let radio = Radio {
+                id: row.into(),
                 name: checked_name(name).ok()?.into(),
                 address: checked_address(&logins::open(address, keys)).ok()?.into(),
             };
@@ -64,6 +66,11 @@ impl<'a> Radios<'a> {
 
     /// The changes that create or replace radios, given as names and addresses. An address as a list shows it keeps its login.
     pub(super) fn save(&self, radios: &[(&str, &str)]) -> Result<Changes, Refusal> {
+        self.save_in(None, radios)
+    }
+
+    /// Like [`Radios::save`], but a new name gets the `vacated` row.
+    fn save_in(&self, vacated: Option<&str>, radios: &[(&str, &str)]) -> Result<Changes, Refusal> {
         let known = self.list();
         let mut lengths = BTreeMap::from_iter(
             known
@@ -86,7 +93,7 @@ impl<'a> Radios<'a> {
                 return Err(Refusal::LoginWithoutPassphrase);
             }
             lengths.insert(name.to_lowercase(), checked_address(address)?.len());
-            let row = match self.rows(name).last() {
+            let row = match self.rows(name).last().or(vacated) {
                 Some(row) => row.into(),
                 None => free_row(name, &[], |row| {
                     self.stored.iter().any(|one| one.row == row)
@@ -100,13 +107,13 @@ impl<'a> Radios<'a> {
         Ok(changes.into_iter().collect())
     }
 
-    /// The changes that replace the radio `name` with `new`.
+    /// The changes that replace the radio `name` with `new`, which keeps its id.
     pub(super) fn change(&self, name: &str, new: &Radio) -> Result<Changes, Refusal> {
         let mut changes = BTreeMap::from_iter(self.delete(name)?);
         if !new.is_named(name) && self.rows(&new.name).next().is_some() {
             return Err(Refusal::RadioExists(new.name.clone()));
         }
-        changes.extend(self.save(&[(&new.name, &new.address)])?);
+        changes.extend(self.save_in(self.rows(name).last(), &[(&new.name, &new.address)])?);
         Ok(changes.into_iter().collect())
     }
 
@@ -158,11 +165,10 @@ fn checked_address(address: &str) -> Result<&str, Refusal> {
     });
     // A sealed address has its public part twice, and the second time in base64.
     let max_bytes = MAX_ADDRESS_BYTES * if logins::is_sealed(address) { 3 } else { 1 };
-    if is_http && address.len() <= max_bytes && !address.contains(char::is_control) {
-        Ok(address)
-    } else {
-        Err(Refusal::Invalid(format!(
-            "use an address that begins with http:// or https://, and has at most {MAX_ADDRESS_BYTES} bytes"
-        )))
+    if !is_http {
+        let why = "use an address that begins with http:// or https://";
+        return Err(Refusal::Invalid(why.into()));
     }
+    check_line("the address", address, max_bytes).map_err(Refusal::Invalid)?;
+    Ok(address)
 }

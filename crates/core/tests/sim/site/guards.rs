@@ -170,17 +170,23 @@ fn radio_is_renamed_in_one_change_but_not_onto_another() {
     let radio = |name: &str| Radio {
         name: name.into(),
         address: format!("http://{name}.invalid/"),
+        ..Radio::default()
     };
-    for Radio { name, address } in [radio("jazz"), radio("news")] {
+    for Radio { name, address, .. } in [radio("jazz"), radio("news")] {
         world.edit(0, Edit::Saved(SaveRadio(name, address)));
     }
     let change = |name| Edit::Saved(ChangeRadio("jazz".into(), radio(name)));
     let taken = Refusal::RadioExists("news".into());
     assert_eq!(world.submit(0, change("news")), Err(taken));
+    let before = world.site(0).saved().radios.clone();
     let renamed = world.edit(0, change("blues")).change.unwrap();
-    assert_eq!(world.site(0).saved().radios, ["blues", "news"].map(radio));
+    let blues = Radio {
+        id: before[0].id.clone(),
+        ..radio("blues")
+    };
+    assert_eq!(world.site(0).saved().radios, [blues, before[1].clone()]);
     world.edit(0, Edit::Undo(renamed));
-    assert_eq!(world.site(0).saved().radios, ["jazz", "news"].map(radio));
+    assert_eq!(world.site(0).saved().radios, before);
 }
 
 #[test]

@@ -84,8 +84,8 @@ fn wrong_edits_are_refused_with_their_reason() {
     edit(&mut world, 0, save("b", list(1, MAX_PLAYLIST_SONGS)));
     let radio = |address: &str| SaveRadio("fm".into(), address.into());
     for (edit, reason) in [
-        (save(" ", vec![1]), "use a name"),
-        (save("a\nb", vec![1]), "use a name"),
+        (save(" ", vec![1]), "the name is empty"),
+        (save("a\nb", vec![1]), "line break"),
         (AddToPlaylist("b".into(), vec![1]), "at most 5000 songs"),
         (RemoveFromPlaylist("a".into(), vec![1]), "it has 1"),
         (MoveInPlaylist("a".into(), 0, usize::MAX), "it has 1"),
@@ -93,10 +93,10 @@ fn wrong_edits_are_refused_with_their_reason() {
         (DeletePlaylist("c".into()), "no playlist named c"),
         (DeleteRadio("a".into()), "no radio named a"),
         (radio("file:///a.mp3"), "http://"),
-        (radio("http://a/\r\nb: c"), "http://"),
+        (radio("http://a/\r\nb: c"), "line break"),
         (
             radio(&format!("http://{}", "a".repeat(MAX_ADDRESS_BYTES))),
-            "at most",
+            "only 4096 of them fit",
         ),
     ] {
         let said = refusal(&mut world, edit).to_string();

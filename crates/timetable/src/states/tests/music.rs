@@ -322,7 +322,11 @@ fn music_returns_after_a_power_cut_without_a_stored_queue() {
 fn a_radio_that_has_failed_is_tried_again() {
     let mut site = cafe();
     let (name, address) = ("Jazz".into(), "http://radio.example/jazz".into());
-    site.saved.radios = vec![Radio { name, address }];
+    site.saved.radios = vec![Radio {
+        name,
+        address,
+        ..Radio::default()
+    }];
     site.by_hand(Fate::RanOut);
     site.expect("1 13:00", &["1 12:00:05 0 plays jazz"]);
 }

@@ -25,11 +25,13 @@ use crate::base::storage::{HANGS_AFTER, SharedFolder, StorageError};
 use crate::features::library::upload_folder::{Space, StoreError, UploadFolder};
 use crate::sources::upload::spool::Spool;
 use lanradio_catalog::SongId;
+use lanradio_core::wording::Wording;
 
 /// How long a response waits for the library to show the change, so that its client does not read the old state.
 const LISTED_WITHIN: Duration = Duration::from_secs(5);
 
-const NOT_RESIDENT: &str = "this computer is not resident, so it cannot keep uploads; upload to one that is, or start this one with --resident";
+const NOT_RESIDENT: &str =
+    "this computer is not resident, so it cannot keep uploads; upload to one that is";
 const TURNED_OFF: &str = "this computer's upload-quota setting is off, so it keeps no uploads; upload to another computer, or change the setting";
 const NOT_AN_UPLOAD: &str = "only uploads that a resident keeps can be deleted; to remove another song, delete its file on its computer";
 
@@ -216,7 +218,12 @@ fn store_of(library: &SiteLibrary) -> Result<(&Arc<Shared>, &Arc<Store>), Reques
     let shared = library.shared.as_ref();
     shared
         .and_then(|shared| Some((shared, shared.store.as_ref()?)))
-        .ok_or_else(|| RequestError::new(ErrorCode::Conflict, NOT_RESIDENT))
+        .ok_or_else(|| {
+            RequestError::new(
+                ErrorCode::Conflict,
+                Wording::with_command(NOT_RESIDENT, ", or start this one with --resident"),
+            )
+        })
 }
 
 /// Words the result of a job for its client, and reports a failure of the disk to the node. `None` means that the job got no thread.

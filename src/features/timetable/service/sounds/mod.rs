@@ -186,7 +186,12 @@ impl Sounds {
             table,
             &self.copies,
         )
-        .map_err(|refusal| RequestError::Invalid(refusal.to_string()))
+        .map_err(|refusal| {
+            RequestError::new(
+                ErrorCode::InvalidRequest,
+                RequestError::from(refusal).wording(),
+            )
+        })
     }
 
     /// Keeps an uploaded or restored sound that `table` has just listed.
