@@ -143,9 +143,10 @@ export async function signIn(typed) {
 /** Signs this browser out at every address. The request needs the password, so only this tab's memory keeps it until the site answers. */
 export async function signOut() {
   remember('password', '');
+  notify('Signing out…');
   const isConfirmed = await command(post('site/sign-out', { sign_in: signInId }), { lane: 'sign-out' });
   signIn('');
-  if (!isConfirmed) notify('Signed out at this address only, because no computer responded.');
+  if (!isConfirmed) notify('No computer responded, so only this address is signed out. If you have used another, sign out there too.');
 }
 
 searches.addEventListener('found', () => setTimeout(connect, 500));

@@ -49,7 +49,7 @@ export function dismiss(upload) {
   sendNext();
 }
 
-/** @param {string} song The id of a song that has been deleted from the library. */
+/** @param {string} song The id of a song that has been deleted from the library, or withdrawn. */
 export const forgetUploads = song => update({ uploads: state.uploads.filter(upload => upload.song !== song) });
 
 /**
@@ -66,7 +66,7 @@ export function listedUploads(isQueued) {
     if (upload.stage !== 'added' && upload.stage !== 'done') return upload;
     const place = songs.find(song => song.id === upload.song)?.state ?? (isWhole ? 'gone' : 'waiting');
     if (upload.stage === 'done' && (place === 'gone' || place === 'played')) return [];
-    return waits && place === 'waiting' && !isGuest() ? { ...upload, note: `${upload.note}. It ${waits}.` } : upload;
+    return waits && place === 'waiting' && !isGuest() ? { ...upload, note: `${upload.note}; it ${waits}` } : upload;
   });
 }
 

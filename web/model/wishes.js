@@ -8,6 +8,7 @@ import { post } from './requests.js';
 import { client } from './session.js';
 import { queueTopic, shownStation, toStation } from './stations.js';
 import { notify, state } from './store.js';
+import { forgetUploads } from './uploads.js';
 
 /** @param {Entry} song */
 export const isOwnWish = song => song.wish && song.state === 'waiting' && Boolean(client.wish_tag) && song.id.endsWith(client.wish_tag);
@@ -42,6 +43,7 @@ export async function wish(choice, name) {
  * @param {string} name
  */
 export async function withdraw(song, name, station = shownStation()) {
-  if (await command(toStation(post('withdraw', { song }), station), { topic: queueTopic() }))
-    notify(t('Withdrew your wish “{name}”', { name }));
+  if (!(await command(toStation(post('withdraw', { song }), station), { topic: queueTopic() }))) return;
+  forgetUploads(song);
+  notify(t('Withdrew your wish “{name}”', { name }));
 }

@@ -30,7 +30,7 @@ test('a song beyond the listed part of the queue keeps its line', () => {
 test('an upload says that it waits for as long as a radio plays', () => {
   show({}, [song('radio', 'playing'), song('new')]);
   update({ role: 'staff', queue: { ...state.queue, held_by: 'radio' }, uploads: [upload('new', { note: 'in the queue' })] });
-  assert.deepEqual(notes(), ['in the queue. It waits until you skip the radio.']);
+  assert.deepEqual(notes(), ['in the queue; it waits until you skip the radio']);
   show({}, [song('new', 'playing')]);
   assert.deepEqual(notes(), ['in the queue']);
 });

@@ -93,7 +93,7 @@ fn saving_a_form_keeps_what_another_phone_has_changed() {
     phone.set("[name=label]", "Book fair");
     post(&phone, "schedule/day", &fair("short"));
     phone.tap("Save");
-    phone.wait("$('dialog [role=alert]').textContent.includes('Fair · Short day')");
+    phone.wait("$('dialog [role=alert]').textContent.includes('Fair · 2 Mar 2099 · Short day')");
     phone.save();
     phone.shows(
         "#special-days :is(b, small)",

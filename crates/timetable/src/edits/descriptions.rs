@@ -22,8 +22,19 @@ impl Edit {
             Edit::RemoveRules(ids) => format!("removed {}", by_id(ids)),
             Edit::EnableRules(ids, true) => format!("enabled {}", by_id(ids)),
             Edit::EnableRules(ids, false) => format!("disabled {}", by_id(ids)),
-            Edit::Zone(_) => "set the time zone".into(),
-            Edit::AssignDays(days) => format!("assigned the day type {}", days.first()?.day_type),
+            Edit::Zone(zone) => format!("set the time zone to {}", zone.iana_name()?),
+            Edit::AssignDays(days) => {
+                let (first, more) = days.split_first()?;
+                let more = if more.is_empty() {
+                    ""
+                } else {
+                    " and other days"
+                };
+                format!(
+                    "assigned the day type {} to {}{more}",
+                    first.day_type, first.days
+                )
+            }
             Edit::ChangeDay(old, _) => format!("changed the special day {}", days_of(*old)?),
             Edit::ChangeDays(_) => "imported a calendar".into(),
             Edit::UnassignDays(old) => format!("removed the special day {}", days_of(*old)?),
@@ -38,6 +49,7 @@ impl Edit {
 
 fn of_rules<'a>(rules: impl IntoIterator<Item = &'a Rule>) -> String {
     match Vec::from_iter(rules)[..] {
+        [rule] if !rule.label.is_empty() => format!("the rule {} for {}", rule.label, rule.when),
         [rule] => format!("the rule for {}", rule.when),
         ref several => format!("{} rules", several.len()),
     }

@@ -38,10 +38,10 @@ pub(super) fn admit_guest(
     };
     if node.plan().timeline.is_live() {
         Err(RequestError::BehindLive)
-    } else if is_stopped(stop, node, now) {
-        Err(RequestError::MusicStopped)
     } else if played_before(node).any(|entry| is_endless(entry)) {
         Err(RequestError::BehindRadio)
+    } else if is_stopped(stop, node, now) {
+        Err(RequestError::MusicStopped)
     } else if node.plan().queue().repeat() == Repeat::One && played_before(node).next().is_some() {
         Err(RequestError::BehindRepeat)
     } else {

@@ -192,6 +192,13 @@ fn node_without_the_queue_refuses_a_guests_upload_behind_a_radio() {
         world.ask_from(phone, porch, MayUpload),
         Err(RequestError::BehindRadio)
     );
+    // Clearing the queue leaves the radio on, so that is still the reason.
+    world.change(hall, Change::Clear);
+    world.run(1.0);
+    assert_eq!(
+        world.ask_from(phone, hall, MayUpload),
+        Err(RequestError::BehindRadio)
+    );
 }
 
 #[test]

@@ -198,7 +198,12 @@ impl SavedEdit {
             SavedEdit::RenamePlaylist(name, new) => format!("renamed the playlist {name} to {new}"),
             SavedEdit::DeletePlaylist(name) => format!("deleted the playlist {name}"),
             SavedEdit::SaveRadio(name, _) => format!("saved the radio {name}"),
-            SavedEdit::ChangeRadio(name, _) => format!("changed the radio {name}"),
+            SavedEdit::ChangeRadio(name, new) if new.name == *name => {
+                format!("changed the radio {name}")
+            }
+            SavedEdit::ChangeRadio(name, new) => {
+                format!("changed the radio {name} to {}", new.name)
+            }
             SavedEdit::DeleteRadio(name) => format!("deleted the radio {name}"),
         }
     }
