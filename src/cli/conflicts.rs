@@ -273,7 +273,7 @@ fn check_buffer(command: &Command, source: Sources<'_>) -> Result<(), String> {
                 && source("buffer") == Source::Typed =>
         {
             return refuse(
-                "--buffer auto works only with listen; send sets one buffer for all rooms, so give a duration from 40ms to 5s",
+                "--buffer auto works only with listen; send sets one buffer for all rooms, so give a duration from 20ms to 5s",
             );
         }
         Command::Listen(args) => args,
@@ -281,7 +281,7 @@ fn check_buffer(command: &Command, source: Sources<'_>) -> Result<(), String> {
     };
     let delay_us = args.room.0.delay_us();
     if let Some(Buffer::Fixed(buffer)) = args.common.buffer
-        && (buffer.as_micros() as i64).saturating_add(delay_us) < LEAST_WAIT.as_micros() as i64
+        && delay_us < -(buffer.saturating_sub(LEAST_WAIT).as_micros() as i64)
     {
         return Err(format!(
             "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is -{:?}",

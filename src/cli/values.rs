@@ -198,9 +198,9 @@ pub enum Buffer {
 }
 
 /// The valid buffer lengths.
-const BUFFERS: RangeInclusive<Duration> = Duration::from_millis(40)..=Duration::from_secs(5);
+const BUFFERS: RangeInclusive<Duration> = Duration::from_millis(20)..=Duration::from_secs(5);
 
-/// Parses `--buffer`: `auto`, or 40ms to 5s.
+/// Parses `--buffer`: `auto`, or 20ms to 5s.
 ///
 /// # Errors
 /// As for [`buffer_limit`].
@@ -211,7 +211,7 @@ pub fn buffer(text: &str) -> Result<Buffer, String> {
     }
 }
 
-/// Parses `--min-buffer` and `--max-buffer`: 40ms to 5s. A bare number takes the unit that puts it in range, so `500` and `0.5` both mean
+/// Parses `--min-buffer` and `--max-buffer`: 20ms to 5s. A bare number takes the unit that puts it in range, so `500` and `0.5` both mean
 /// 500ms.
 ///
 /// # Errors
@@ -220,7 +220,7 @@ pub fn buffer_limit(text: &str) -> Result<Duration, String> {
     let in_range = |unit| duration_in(text, unit).map(|buffer| (buffer, BUFFERS.contains(&buffer)));
     match (in_range("ms")?, in_range("s")?) {
         ((buffer, true), _) | (_, (buffer, true)) => Ok(buffer),
-        _ => Err(format!("'{text}' is out of range: 40ms to 5s")),
+        _ => Err(format!("'{text}' is out of range: 20ms to 5s")),
     }
 }
 
@@ -581,10 +581,10 @@ mod tests {
     }
 
     #[test]
-    fn buffer_is_from_40_ms_to_5_s_or_auto() {
+    fn buffer_is_from_20_ms_to_5_s_or_auto() {
         let fixed = |ms| Some(Buffer::Fixed(Duration::from_millis(ms)));
         let table = [
-            ("40ms", fixed(40)),
+            ("20ms", fixed(20)),
             ("5s", fixed(5_000)),
             ("500", fixed(500)),
             ("500 ms", fixed(500)),
@@ -593,9 +593,9 @@ mod tests {
             ("1", fixed(1_000)),
             ("auto", Some(Buffer::Auto)),
             ("Auto", Some(Buffer::Auto)),
-            ("39ms", None),
+            ("19ms", None),
             ("5.1s", None),
-            ("39", None),
+            ("19", None),
             ("5001", None),
             ("0", None),
             ("", None),

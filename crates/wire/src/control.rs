@@ -623,7 +623,7 @@ mod tests {
             ),
             (
                 "too short a buffer",
-                beat_with(|beat| beat.buffer_ms = 39),
+                beat_with(|beat| beat.buffer_ms = 19),
                 ControlError::Range("buffer"),
             ),
             (

@@ -11,7 +11,7 @@ use minicbor::{Decode, Encode};
 use super::ids::{NodeId, StationId};
 
 /// The range of a station's playout buffer, in milliseconds.
-pub const BUFFER_MS: RangeInclusive<u32> = 40..=5_000;
+pub const BUFFER_MS: RangeInclusive<u32> = 20..=5_000;
 /// Every total is below this limit, which allows for 20,000 packets a second for 446 years.
 pub const COUNT_LIMIT: u64 = 1 << 48;
 /// The longest reportable repair latency, in microseconds. These 33 s exceed the longest buffer.

@@ -12,7 +12,7 @@ use lanradio_wire::election::MAX_QUORUM;
 /// Flags of every command. They are global, so its actions accept them too.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
-    /// Delay before the rooms play, 40ms to 5s (default: 500ms); `listen` also takes auto.
+    /// Delay before the rooms play, 20ms to 5s (default: 500ms); `listen` also takes auto.
     #[arg(short, long, env = "LANRADIO_BUFFER", global = true, value_name = "DURATION", value_parser = values::buffer)]
     pub buffer: Option<Buffer>,
     /// The station, if there are several.

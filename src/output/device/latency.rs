@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::clock::DeviceKind;
+use lanradio_core::playout::player::LEAST_LATENCY;
 use lanradio_wire::ids::FRAME;
 
 /// The usual period: 64 ms at 48 kHz, of which PulseAudio gets two thirds. Half as much is enough on a machine that never
@@ -32,9 +33,28 @@ pub struct PeriodNeeds {
     pub(super) is_slow: bool,
     /// The device has run empty in every cycle, as PipeWire does if it is forced to a quantum longer than the stream's buffer.
     pub(super) is_starved: bool,
+    /// The device could not keep up with a budget below [`LEAST_LATENCY`], and has the period for that one.
+    has_fallen_back: bool,
 }
 
 impl PeriodNeeds {
+    /// Sets the budget. A new one gives the device another chance with a very short period.
+    pub(super) fn set_budget(&mut self, budget: Option<Duration>) {
+        self.has_fallen_back &= budget == self.budget;
+        self.budget = budget;
+    }
+
+    /// Takes the health of a device that was opened for the present budget. Its faults are kept, so that the next song does not lose its
+    /// first notes to finding them out again.
+    pub(super) fn handle_health(&mut self, is_slow: bool, is_starved: bool) {
+        if self.short_budget().is_some_and(|budget| budget < LEAST_LATENCY) {
+            self.has_fallen_back = is_slow || is_starved;
+        } else {
+            self.is_slow |= is_slow;
+            self.is_starved |= is_starved;
+        }
+    }
+
     /// The period to request.
     pub(super) fn frames(self, kind: DeviceKind, rate_hz: u32) -> u32 {
         let is_pipewire = kind == DeviceKind::PipeWire;
@@ -61,7 +81,12 @@ impl PeriodNeeds {
     }
 
     fn short_budget(self) -> Option<Duration> {
-        self.budget.filter(|budget| *budget < USUAL_LATENCY)
+        let budget = self.budget.filter(|budget| *budget < USUAL_LATENCY)?;
+        Some(if self.has_fallen_back {
+            budget.max(LEAST_LATENCY)
+        } else {
+            budget
+        })
     }
 }
 
@@ -116,8 +141,26 @@ mod tests {
                 budget: Some(ms(budget_ms)),
                 is_slow,
                 is_starved,
+                has_fallen_back: false,
             };
             assert_eq!(needs.frames(kind, 48_000), expected, "{kind:?} {needs:?}");
+        }
+    }
+
+    #[test]
+    fn device_that_fails_with_a_very_short_period_falls_back_until_the_budget_changes() {
+        for (is_slow, is_starved) in [(true, false), (false, true)] {
+            let frames = |needs: PeriodNeeds| needs.frames(DeviceKind::PipeWire, 48_000);
+            let mut needs = PeriodNeeds::default();
+            needs.set_budget(Some(ms(15)));
+            needs.handle_health(false, false);
+            assert_eq!(frames(needs), 180);
+            needs.handle_health(is_slow, is_starved);
+            needs.set_budget(Some(ms(15)));
+            needs.handle_health(false, false);
+            assert_eq!(frames(needs), 480);
+            needs.set_budget(Some(ms(30)));
+            assert_eq!(frames(needs), 360);
         }
     }
 

@@ -13,11 +13,9 @@ use std::time::Duration;
 use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
 
-/// The target age of a frame's first sample when the frame is due, in seconds. It covers the frame, one period of the sound card, and as
-/// much again for jitter.
-const AGE_S: f64 = 0.04;
-/// If samples arrive in large chunks, the target age is the interval between chunks plus this margin, in seconds.
-const GAP_MARGIN_S: f64 = 0.02;
+/// The target age of a frame's first sample, when the frame is due, is the frame's length, the interval between chunks and this margin.
+/// A frame whose last chunk is later than that waits for it, at the expense of the listeners' buffers.
+const AGE_MARGIN: Duration = Duration::from_millis(1);
 /// Arrivals that are closer together than this count as one chunk.
 const SAME_CHUNK: Duration = Duration::from_millis(2);
 /// The number of intervals between chunks that are remembered.
@@ -219,7 +217,7 @@ impl Pace {
 
     /// The target age and the step for a source with a clock, whose oldest sample has this `age`.
     fn follow_clock(&mut self, target_age: Option<f64>, age: f64, due: Instant) -> (f64, Step) {
-        let min_age = AGE_S.max(self.usual_gap().as_secs_f64() + GAP_MARGIN_S);
+        let min_age = (FRAME + self.usual_gap() + AGE_MARGIN).as_secs_f64();
         let keeps_all = match self.pacing {
             Pacing::Device => false,
             Pacing::LowDelayPipe => !self.is_steady(due),
@@ -283,12 +281,12 @@ impl Pace {
         self.change = (self.drift + 2.0 * OMEGA * error_s).clamp(-MAX_CHANGE, MAX_CHANGE);
     }
 
-    /// The upper quartile of the intervals between chunks, which a single stall does not affect.
+    /// The upper quartile of the intervals between chunks, which a single stall does not affect. It is a frame until it is known.
     fn usual_gap(&self) -> Duration {
         let mut gaps = Vec::from(self.gaps.clone());
         gaps.sort_unstable();
         gaps.get(gaps.len().saturating_sub(1) * 3 / 4)
             .copied()
-            .unwrap_or_default()
+            .unwrap_or(FRAME)
     }
 }

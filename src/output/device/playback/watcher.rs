@@ -160,13 +160,16 @@ impl Watcher {
     /// Updates what the period depends on. Returns whether the open device needs another period.
     fn must_reopen(&mut self) -> bool {
         let before = self.period;
-        self.period.budget = self.shared.budget();
+        self.period.set_budget(self.shared.budget());
         let Some(device) = &self.device else {
             return false;
         };
-        // Both are kept, so that the next song does not lose its first notes to finding them out again.
-        self.period.is_slow |= device.health.is_slow.load(Ordering::Relaxed);
-        self.period.is_starved |= device.health.is_starved.load(Ordering::Relaxed);
+        if before.budget == self.period.budget {
+            self.period.handle_health(
+                device.health.is_slow.load(Ordering::Relaxed),
+                device.health.is_starved.load(Ordering::Relaxed),
+            );
+        }
         let buffer = |needs: PeriodNeeds| {
             (
                 needs.frames(device.kind, device.rate),

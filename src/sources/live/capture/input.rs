@@ -19,11 +19,10 @@ use lanradio_media::downmix::Downmix;
 use lanradio_sys::system::power;
 use lanradio_sys::thread;
 
-/// The interval at which the ring is drained. It is out of step with the device's period, so that some samples are timestamped just after
-/// they arrive.
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(4);
+/// The interval at which the ring is drained. It adds to the delay of live sound.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// A device counts as gone after this many consecutive polls without samples: 3 s.
-const MAX_EMPTY_POLLS: u32 = 750;
+const MAX_EMPTY_POLLS: u32 = 1_500;
 
 /// Lists the inputs that a user would recognise as devices, the default one first.
 ///

@@ -84,7 +84,7 @@ impl Player {
     fn target_delay(&self) -> Duration {
         let buffer_us = i64::try_from(self.buffer().as_micros()).unwrap_or(i64::MAX);
         let heard_us = buffer_us.saturating_add(self.config.delay_us);
-        let target_delay = Duration::from_micros(heard_us.max(0) as u64).max(LEAST_WAIT);
+        let target_delay = Duration::from_micros(heard_us.max(0) as u64).max(self.least_wait());
         match self.buffering.adaptive {
             Some(_) => target_delay + self.config.output_latency,
             None => target_delay,
@@ -97,10 +97,22 @@ impl Player {
         let target_delay = self.target_delay();
         target_delay
             .saturating_sub(self.config.output_latency)
-            .max(LEAST_WAIT)
+            .max(self.least_wait())
     }
 
-    /// The greatest device latency, in whole milliseconds, that keeps this listener in step, but at least [`LEAST_LATENCY`].
+    /// The part of the buffer that a device may always have. A short buffer shrinks the network's part first, because a cable needs
+    /// almost none.
+    fn least_latency(&self) -> Duration {
+        LEAST_LATENCY.min(self.buffer() * 3 / 4)
+    }
+
+    /// The part of the buffer that is always left for the network.
+    fn least_wait(&self) -> Duration {
+        LEAST_WAIT.min(self.buffer() - self.least_latency())
+    }
+
+    /// The greatest device latency, in whole milliseconds, that keeps this listener in step, but no less than a device's part of the
+    /// buffer.
     ///
     /// An adaptive buffer allows any latency (`None`), unless the station asks for a short delay. It then has the station's budget.
     pub fn device_budget(&self) -> Option<Duration> {
@@ -110,7 +122,7 @@ impl Player {
                 .station_buffer
                 .filter(|buffer| *buffer < self.config.default_buffer)?,
         };
-        let budget = delay.saturating_sub(LEAST_WAIT).max(LEAST_LATENCY);
+        let budget = delay.saturating_sub(self.least_wait()).max(self.least_latency());
         Some(Duration::from_millis(budget.as_millis() as u64))
     }
 
@@ -125,11 +137,12 @@ impl Player {
     /// If this listener plays late: why, and the shortest buffer with which all listeners would be in step.
     pub fn lag(&self) -> Option<(Lag, Duration)> {
         let mut latency = self.config.output_latency;
-        if self
-            .device_budget()
-            .is_some_and(|budget| budget < latency.min(SHORT_BUDGET))
-        {
+        // A device that cannot meet a budget below `LEAST_LATENCY` has fallen back to the period for that one.
+        let budget = self.device_budget().map(|budget| budget.max(LEAST_LATENCY));
+        if budget.is_some_and(|budget| budget < latency.min(SHORT_BUDGET)) {
             latency += PERIOD_GROWTH;
+        } else if !latency.is_zero() {
+            latency = latency.max(LEAST_LATENCY);
         }
         let least_us = (latency + LEAST_WAIT).as_micros() as i64;
         let least =

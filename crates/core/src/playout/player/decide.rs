@@ -149,10 +149,14 @@ impl Player {
 
     /// How long before its play time a frame that has arrived may be decided.
     pub(super) fn batch(&self) -> Duration {
-        if self.config.batches {
-            BATCH.min(self.wait().saturating_sub(REPAIR_TIME))
-        } else {
+        let wait = self.wait();
+        if !self.config.batches {
             Duration::ZERO
+        } else if wait < LEAST_WAIT {
+            // The device has next to no slack then, so a frame is passed on as soon as it arrives.
+            wait
+        } else {
+            BATCH.min(wait.saturating_sub(REPAIR_TIME))
         }
     }
 

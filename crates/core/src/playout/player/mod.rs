@@ -49,9 +49,9 @@ use lanradio_wire::{FRAME, FrameIndex, Slot, StationId, Term};
 pub use leader_change::LeaderChange;
 use queue::Queue;
 
-/// The minimum time from a frame's due time to its playout.
+/// The minimum time from a frame's due time to its playout. A buffer that is too short for this and [`LEAST_LATENCY`] has less of both.
 pub const LEAST_WAIT: Duration = Duration::from_millis(40);
-/// The least latency that a sound device is asked for. With less, it would underrun constantly.
+/// The least latency that a sound device is asked for, unless the buffer is shorter. Not every device can do with less.
 pub const LEAST_LATENCY: Duration = Duration::from_millis(40);
 /// The number of frames decoded and discarded before the first played one, to prime the decoder.
 pub const PREROLL: u64 = 8;

@@ -154,15 +154,15 @@ fn delay_never_rises_as_the_buffer_falls() {
         min: ms(60),
         max: ms(2_000),
     };
-    for least_ms in [0, 70, 300] {
+    for least_ms in [0, 30, 70, 300] {
         for delay_ms in [-60, -20, 0, 30] {
             let heard = |buffer, station_ms| {
                 let player = on_device(buffer, delay_ms, station_ms, least_ms).player;
                 player.wait() + player.config.output_latency
             };
-            let station = (40..600).map(|n| heard(BufferChoice::Station, n));
-            let own = (40..600).map(|n| heard(BufferChoice::Fixed(ms(n)), 500));
-            let adaptive = (40..600).map(|n| heard(auto, n));
+            let station = (20..600).map(|n| heard(BufferChoice::Station, n));
+            let own = (20..600).map(|n| heard(BufferChoice::Fixed(ms(n)), 500));
+            let adaptive = (20..600).map(|n| heard(auto, n));
             assert!(
                 station.is_sorted() && own.is_sorted() && adaptive.is_sorted(),
                 "{least_ms}, {delay_ms}"
@@ -174,15 +174,25 @@ fn delay_never_rises_as_the_buffer_falls() {
 }
 
 #[test]
-fn buffer_that_no_device_can_meet_is_played_and_reported_as_the_shortest_that_works() {
-    for (station_ms, delay_ms, offset_ms, needed_ms) in
-        [(40, 0, 40, 80), (79, 0, 1, 80), (80, -20, 20, 100)]
+fn short_buffer_is_obeyed_and_shared_between_the_network_and_the_device() {
+    let ms = Duration::from_millis;
+    for (station_ms, wait_ms, budget_ms) in [(20, 5, 15), (40, 10, 30), (60, 20, 40), (80, 40, 40), (100, 40, 60)] {
+        let player = on_device(BufferChoice::Station, 0, station_ms, 0).player;
+        assert_eq!((player.wait(), player.device_budget()), (ms(wait_ms), Some(ms(budget_ms))));
+        assert_eq!((player.offset_us(), player.lag()), (0, None));
+    }
+}
+
+#[test]
+fn room_that_cannot_meet_a_short_buffer_plays_late_and_names_one_that_works() {
+    for (station_ms, delay_ms, least_ms, offset_ms, needed_ms) in
+        [(20, 0, 30, 15, 80), (20, -10, 0, 10, 90), (80, -20, 0, 20, 100)]
     {
-        let player = on_device(BufferChoice::Station, delay_ms, station_ms, 0).player;
+        let player = on_device(BufferChoice::Station, delay_ms, station_ms, least_ms).player;
         assert_eq!(player.offset_us(), offset_ms * 1_000);
         let needed = Duration::from_millis(needed_ms);
         assert_eq!(player.lag(), Some((Lag::Device, needed)));
-        let player = on_device(BufferChoice::Station, delay_ms, needed_ms, 0).player;
+        let player = on_device(BufferChoice::Station, delay_ms, needed_ms, least_ms).player;
         assert_eq!(player.lag(), None);
     }
 }
