@@ -722,6 +722,7 @@ fn report(number: u64) -> Report {
             drift_ppb: high as i32,
         }),
         cuts: low,
+        needed_buffer_ms: Some(high),
     }
     .bounded()
 }

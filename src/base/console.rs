@@ -17,6 +17,8 @@ pub trait Console {
     fn warn(&mut self, text: &str);
     /// Updates the status line. It is called once a second, and the console decides how often to show it.
     fn status(&mut self, status: &Status<'_>);
+    /// Shows or hides the statistics in the status line, if the console has any.
+    fn toggle_statistics(&mut self) {}
     /// Removes the status line, because the command is ending.
     fn finish(&mut self);
     /// A marker for the queued messages, with which an event can be ordered after its console message. `None` if the console does not queue

@@ -31,6 +31,8 @@ pub struct StderrConsole {
     kind: Kind,
     quiet: bool,
     verbose: bool,
+    /// The status line has statistics, because of `-v` or the key `v`.
+    shows_statistics: bool,
 }
 
 /// Where standard error goes.
@@ -83,6 +85,7 @@ impl StderrConsole {
             kind,
             quiet,
             verbose,
+            shows_statistics: verbose,
         })
     }
 
@@ -213,7 +216,7 @@ impl Console for StderrConsole {
                 } else {
                     line_in_ascii
                 };
-                let line = render(status, self.verbose, columns.saturating_sub(1));
+                let line = render(status, self.shows_statistics, columns.saturating_sub(1));
                 // A second Ctrl-C is likely during a wait, and ends the process before it can erase the line.
                 let text = if status.is_waiting {
                     screen.show_above(&line, line.width(), columns)
@@ -225,11 +228,18 @@ impl Console for StderrConsole {
             }
             Kind::Log { log, clock } => {
                 if log.is_due(status) {
-                    let line = live_line::line(status, self.verbose, usize::MAX);
+                    let line = live_line::line(status, self.shows_statistics, usize::MAX);
                     let text = format!("{}lanradio: {line}\n", timestamp(clock.as_ref()));
                     self.write(text);
                 }
             }
+        }
+    }
+
+    fn toggle_statistics(&mut self) {
+        self.shows_statistics = !self.shows_statistics;
+        if let Kind::Log { log, .. } = &mut self.kind {
+            log.make_due();
         }
     }
 
@@ -265,6 +275,7 @@ mod tests {
             },
             quiet: false,
             verbose: false,
+            shows_statistics: false,
         };
         let print = console.printer();
         for _ in 0..5_000 {

@@ -1,7 +1,7 @@
 //! The status line that shows what is on air.
 //!
-//! The song comes first. Other parts appear only if they fit, and statistics only with `-v`. A terminal redraws the line every second. A
-//! log gets a line when something changes, and otherwise once an hour.
+//! The song comes first. Other parts appear only if they fit, and statistics only with `-v` or the key `v`. A terminal redraws the line every
+//! second. A log gets a line when something changes, and otherwise once an hour.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -209,6 +209,11 @@ struct Summary {
 }
 
 impl Log {
+    /// Makes the next line due, because the user has asked for it.
+    pub(super) fn make_due(&mut self) {
+        self.since_logged_s = MAX_LOG_INTERVAL_S;
+    }
+
     /// Returns whether to log the line now. Call it once a second.
     pub(super) fn is_due(&mut self, status: &Status<'_>) -> bool {
         if status.is_waiting {

@@ -65,6 +65,8 @@ fn keys_do_what_the_commands_do() {
         // The second step is over the default limit.
         person.types(b"++m");
         volume(100, true);
+        person.types(b"v");
+        listener.wait_stderr("/500 ms");
         person.types(b"?");
         listener.wait_stderr("space: pause");
         person.types(b"q");

@@ -75,6 +75,10 @@ pub struct Report {
     /// How often its sound was cut to get back in step, since the node started.
     #[n(10)]
     pub cuts: u32,
+    /// The shortest station buffer with which it would have had no gap in the last ten minutes, in milliseconds; `None` if it has not
+    /// played in that time.
+    #[n(11)]
+    pub needed_buffer_ms: Option<u32>,
 }
 
 impl Report {
@@ -260,6 +264,11 @@ impl Report {
             ),
             (self.jitter_us <= MAX_JITTER_US, "jitter"),
             (self.buffer_ms <= *BUFFER_MS.end(), "buffer"),
+            (
+                self.needed_buffer_ms
+                    .is_none_or(|ms| BUFFER_MS.contains(&ms)),
+                "needed buffer",
+            ),
             (self.replica_percent <= 100, "replica"),
             (self.timing.is_none_or(Timing::is_in_range), "timing"),
         ];
@@ -285,6 +294,9 @@ impl Report {
         }
         self.jitter_us = self.jitter_us.min(MAX_JITTER_US);
         self.buffer_ms = self.buffer_ms.min(*BUFFER_MS.end());
+        if let Some(ms) = &mut self.needed_buffer_ms {
+            *ms = (*ms).clamp(*BUFFER_MS.start(), *BUFFER_MS.end());
+        }
         self.replica_percent = self.replica_percent.min(100);
         self.timing = self.timing.map(Timing::bounded);
         self
@@ -336,6 +348,7 @@ mod tests {
                 drift_ppb: i32::MAX,
             }),
             cuts: u32::MAX,
+            needed_buffer_ms: Some(u32::MAX),
         }
     }
 
@@ -388,6 +401,14 @@ mod tests {
             (times(MAX_REPAIR_US, MAX_REPAIR_US + 1), "repair time"),
             (times(2, 1), "repair time"),
             (with(|report| report.buffer_ms = 5_001), "buffer"),
+            (
+                with(|report| report.needed_buffer_ms = Some(19)),
+                "needed buffer",
+            ),
+            (
+                with(|report| report.needed_buffer_ms = Some(5_001)),
+                "needed buffer",
+            ),
             (with(|report| report.replica_percent = 101), "replica"),
             (timing(sync_us + 1, 0), "timing"),
             (timing(-sync_us - 1, 0), "timing"),

@@ -1,7 +1,7 @@
 //! The `doctor` command: diagnoses this computer and its network, and suggests remedies.
 //!
 //! * `computer`: interfaces, buffers, sound device, clock and disk
-//! * `rooms`: how each room gets its sound, according to the leader
+//! * `rooms`: how each room gets its sound and which buffer the rooms need, according to the leader
 //! * `site`: passphrases, and the site's list of problems
 //! * `timetable`: the site's time
 //! * `probe`: multicast and unicast pings, and the paths by which replies arrive

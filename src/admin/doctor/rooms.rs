@@ -1,4 +1,4 @@
-//! The station's rooms as its leader lists them, and how each gets its sound.
+//! The station's rooms as its leader lists them: how each gets its sound, and the buffer that they need.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,6 +10,7 @@ use crate::base::console::Console;
 use crate::network::client::find::find_leader;
 use crate::network::http_client::Job;
 use crate::network::transport::Transport;
+use crate::reporting::monitor::advice::Advice;
 use lanradio_wire::at_port;
 use lanradio_wire::link::Link;
 
@@ -24,6 +25,8 @@ const MAX_STATUS_BYTES: usize = 4 << 20;
 pub(super) struct Rooms {
     #[serde(skip)]
     pub(super) leader: Option<SocketAddr>,
+    /// The station's buffer.
+    buffer_ms: Option<u32>,
     nodes: Vec<Room>,
 }
 
@@ -35,6 +38,7 @@ struct Room {
     listens: Option<bool>,
     /// `multicast` or `unicast`; `None` for the leader.
     delivery: Option<String>,
+    needed_buffer_ms: Option<u32>,
 }
 
 impl Rooms {
@@ -90,13 +94,25 @@ impl Rooms {
         rooms.peek().is_some() && rooms.all(|room| room.delivery.as_deref() == Some("unicast"))
     }
 
-    /// Reports each room's delivery. Why a room needs unicast is a finding of the network checks.
+    /// Reports each room's delivery, and the advised buffer. Why a room needs unicast is a finding of the network checks.
     pub(super) fn report(&self, findings: &mut Findings) {
         for room in &self.nodes {
             if let (Some(delivery), Some(addr)) = (&room.delivery, room.addr()) {
                 let text = format!("{} ({}) gets its sound by {delivery}", room.name, addr.ip());
                 findings.ok("delivery", text);
             }
+        }
+        let rooms = self.nodes.iter();
+        let needs = rooms.map(|room| (room.name.as_str(), room.needed_buffer_ms));
+        match Advice::of(needs) {
+            // Rooms with gaps are a finding of the site's problems.
+            Some(advice) if Some(advice.buffer_ms) > self.buffer_ms => {
+                findings.note("playout", advice.text(), &advice.remedy());
+            }
+            Some(advice) => {
+                findings.ok("playout", format!("{}; {}", advice.text(), advice.remedy()));
+            }
+            None => {}
         }
     }
 }
@@ -112,6 +128,22 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn advised_buffer_is_a_note_only_if_the_station_has_less() {
+        for (buffer_ms, level) in [(500, "ok"), (300, "ok"), (250, "note")] {
+            let nodes = [("desk", None), ("bar", Some(80)), ("den", Some(300))]
+                .map(|(name, ms)| json!({ "name": name, "addr": "", "needed_buffer_ms": ms }));
+            let status = json!({ "buffer_ms": buffer_ms, "nodes": nodes });
+            let rooms: Rooms = serde_json::from_value(status).unwrap();
+            let mut findings = Findings::default();
+            rooms.report(&mut findings);
+            let text = findings.to_text();
+            assert!(text.starts_with(level), "{text}");
+            assert!(text.contains("300 ms, set by den"), "{text}");
+            assert!(text.contains("lanradio send --buffer 300ms"), "{text}");
+        }
+    }
 
     #[test]
     fn only_rooms_decide_whether_multicast_is_unused() {

@@ -28,7 +28,7 @@ pub(super) fn add_conditions<'a>(
     }
 }
 
-/// Whether this is a buffer of its own that all speakers of the station have, so that none is behind another.
+/// Whether this is a buffer of its own that all speakers of the station have, so that they are in step with each other.
 fn is_common_buffer(one: &Reported<'_>, all: &[Reported<'_>], view: &View) -> bool {
     let station = one.node.station.as_deref().unwrap_or_default();
     let speakers = view.rooms_on(station).flat_map(|room| &room.speakers);
@@ -102,7 +102,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         ),
         Cause::OwnBuffer => of_room(
             Code::OutOfStep,
-            format!("{name} plays after the other rooms, because it has a buffer of its own"),
+            format!("{name} is out of step with the other rooms, because it has a buffer of its own"),
             Wording::with_command("remove that setting", format!("; if the room needs it, use --buffer {subject} where the music is sent instead")),
         ),
         Cause::ClockUncertain => of_room(

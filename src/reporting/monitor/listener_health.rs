@@ -134,6 +134,7 @@ pub(crate) fn health(report: Option<(&Report, f64)>) -> Health {
         counters: Counters::of(report),
         replica_percent: Some(report.replica_percent),
         buffer_ms: Some(report.buffer_ms),
+        needed_buffer_ms: report.needed_buffer_ms,
         listens: Some(report.listens),
         jitter_ms: Some(to_ms(report.jitter_us)),
         sync_us: report.timing.map(|timing| timing.sync_us),

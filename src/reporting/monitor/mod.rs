@@ -1,5 +1,6 @@
 //! Monitoring: the `status` table, problems, events and Prometheus metrics.
 
+pub(crate) mod advice;
 pub mod health_details;
 pub mod listener_health;
 pub(crate) mod metrics;

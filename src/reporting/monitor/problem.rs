@@ -80,7 +80,7 @@ pub enum Code {
     NoSignal,
     /// A room's sound keeps having gaps.
     Dropouts,
-    /// A room plays later than the others, or cannot keep its clock close enough to the sender's.
+    /// A room plays later or earlier than the others, or cannot keep its clock close enough to the sender's.
     OutOfStep,
     /// A radio does not answer, or sends no sound.
     RadioUnreachable,

@@ -288,6 +288,8 @@ pub(crate) struct Health {
     pub(crate) replica_percent: Option<u8>,
     /// Its buffer.
     pub(crate) buffer_ms: Option<u32>,
+    /// The shortest buffer with which it would have had no gap in the last ten minutes; null if it has not played in that time.
+    pub(crate) needed_buffer_ms: Option<u32>,
     /// Whether it plays or records, rather than only sending.
     pub(crate) listens: Option<bool>,
     /// The variation in the arrival times of its packets.

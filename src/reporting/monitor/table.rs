@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use unicode_width::UnicodeWidthStr;
 
+use super::advice::Advice;
 use super::health_details::{self, clock, of_length, of_signed_ms};
 use super::problem::{self, Code, Problem};
 use super::status::{Missing, NodeStatus, SongSummary, StationStatus};
@@ -88,6 +89,11 @@ pub(crate) fn table(
         let station = sanitize(&status.station);
         let term = status.term.counter;
         out += &format!("station {station}, term {term}, quorum {}\n", status.quorum);
+        let nodes = status.nodes.iter();
+        let needs = nodes.map(|node| (node.name.as_str(), node.health.needed_buffer_ms));
+        if let Some(advice) = Advice::of(needs) {
+            out += &format!("{}\n  {}\n", advice.text(), advice.remedy());
+        }
     }
     let nodes = if everything || status.nodes.iter().any(is_degraded) {
         node_table(status.nodes.iter().collect(), everything)
@@ -347,6 +353,29 @@ mod tests {
             " new      listener   –          –       –       –     has not reported yet",
         ];
         assert_eq!(lines(&nodes, true), [&summary[..], &detailed].concat());
+    }
+
+    #[test]
+    fn longest_needed_buffer_is_advised_on_request_with_its_room_and_command() {
+        let needs = |name, needed_buffer_ms| {
+            let report = Report {
+                needed_buffer_ms,
+                ..listener(0, 0)
+            };
+            node(name, "listener", Some(&report))
+        };
+        let nodes = [
+            needs("attic", Some(80)),
+            needs("porch", Some(350)),
+            needs("bar", Some(350)),
+            needs("new", None),
+        ];
+        let advice = [
+            "shortest buffer without gaps in the last 10 minutes: 350 ms, set by bar",
+            "  to use it, start the music with lanradio send --buffer 350ms",
+        ];
+        assert_eq!(lines(&nodes, true)[3..5], advice);
+        assert!(!lines(&nodes, false).concat().contains("buffer"));
     }
 
     #[test]

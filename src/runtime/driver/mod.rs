@@ -306,6 +306,11 @@ impl<'a> Driver<'a> {
                 Output::Moved => self.relays.clear(),
                 Output::Bridged(bridged) => self.bridged.push(bridged),
                 Output::Interrupt => signals::interrupt(),
+                Output::ToggleStatistics => {
+                    self.console.toggle_statistics();
+                    let participant = &self.services.participant;
+                    participant.show_status(|status| self.console.status(status));
+                }
                 Output::Tick => self.tick(),
             }
         }

@@ -80,6 +80,8 @@ pub(crate) enum Output {
     Bridged(Bridged),
     /// Act as if Ctrl-C had been pressed.
     Interrupt,
+    /// Show or hide the statistics in the status line.
+    ToggleStatistics,
     /// A second has passed: show the status line, and call `handle_tick`.
     Tick,
 }

@@ -363,6 +363,7 @@ impl<P: Platform> Services<P> {
             (MemberOutput::Rejoin, _) => outputs.push_back(Output::Rejoin),
             (MemberOutput::Renew, _) => outputs.push_back(Output::Renew),
             (MemberOutput::Interrupt, _) => outputs.push_back(Output::Interrupt),
+            (MemberOutput::ToggleStatistics, _) => outputs.push_back(Output::ToggleStatistics),
             (MemberOutput::Tick, _) => outputs.push_back(Output::Tick),
         }
         Ok(())

@@ -118,6 +118,21 @@ fn own_buffer_is_a_problem_only_beside_a_room_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn room_that_plays_early_is_out_of_step() {
+    let own = Flags {
+        listener_buffer: BufferChoice::Fixed(Duration::from_millis(200)),
+        ..no_standby()
+    };
+    let (mut world, sender, _) = playing(&own);
+    room(&mut world, "hall", &no_standby());
+    world.run(8.0);
+    assert_eq!(node(&world.status(sender), "den")["sync_us"], -300_000);
+    let text = "den is out of step with the other rooms, because it has a buffer of its own.";
+    world.assert_listed(&[(Code::OutOfStep, text)]);
+}
+
+#[test]
 fn muted_sink_or_stream_is_listed_until_it_is_turned_up() {
     let mut world = World::new();
     let den = world.listen("den", &flags());

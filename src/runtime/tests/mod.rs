@@ -3,6 +3,7 @@
 mod amplifier;
 mod announcing;
 mod awake;
+mod buffer_advice;
 mod command_flags;
 mod commands;
 mod concurrent_edits;

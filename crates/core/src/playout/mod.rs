@@ -4,6 +4,7 @@
 //! * [`station_selector`]: the choice of one station when several are heard
 //! * [`clock`]: the mapping from the station clock to local time
 //! * [`adaptive`]: the buffer length that the network requires, and inaudible changes to it
+//! * [`need`]: the measurements behind the buffer that `status` advises
 //! * [`player`]: the jitter buffer for one station, which plays or conceals each frame exactly once, in order
 //! * [`external_rtp`]: the jitter buffer for RTP streams from other programs
 //! * [`statistics`], [`histogram`], [`recent`]: the counters, the distributions, and the counts of the last ten seconds
@@ -15,6 +16,7 @@ pub mod adaptive;
 pub mod clock;
 pub mod external_rtp;
 pub mod histogram;
+pub mod need;
 pub mod player;
 mod probation;
 pub mod recent;

@@ -98,7 +98,7 @@ pub enum Cause {
     /// It plays late, because its sound device needs a longer buffer. The subject is that buffer, as in `700ms`.
     #[n(23)]
     SlowDevice,
-    /// It plays late, because it has a buffer of its own. The subject is the buffer that would do for all rooms.
+    /// It plays late or early, because it has a buffer of its own. The subject is the buffer that would do for all rooms.
     #[n(24)]
     OwnBuffer,
     /// It has no leader, and hears fewer nodes than its station's quorum.

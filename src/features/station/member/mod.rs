@@ -91,6 +91,8 @@ pub(crate) enum MemberOutput {
     Bridged(Bridged),
     /// Act as if Ctrl-C had been pressed.
     Interrupt,
+    /// Show or hide the statistics in the status line.
+    ToggleStatistics,
     /// Report this on the console and in the event file.
     Notice(Notice),
     /// A second has passed: do the periodic work, and show the status line.

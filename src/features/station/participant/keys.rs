@@ -1,6 +1,6 @@
 //! Keyboard shortcuts in the terminal.
 //!
-//! They have the same effect as the commands, for everybody who listens.
+//! Those that control the music have the same effect as the commands, for everybody who listens.
 
 use super::{Participant, Role};
 use crate::features::site::request::VolumeTarget;
@@ -9,7 +9,7 @@ use lanradio_wire::command::Change;
 use lanradio_wire::room::{Volume, VolumeChange};
 use lanradio_wire::time::Instant;
 
-const HELP: &str = "space: pause or resume · n: next song · p: previous song · + and -: volume · m: mute · q: quit";
+const HELP: &str = "space: pause or resume · n: next song · p: previous song · + and -: volume · m: mute · v: statistics · q: quit";
 /// The change of volume per key press.
 const STEP_PERCENT: i16 = 5;
 
@@ -30,6 +30,7 @@ impl Participant {
         match key {
             '?' => self.member.note(HELP),
             'q' => self.member.emit(MemberOutput::Interrupt),
+            'v' => self.member.emit(MemberOutput::ToggleStatistics),
             ' ' => self.change_queue(Change::Toggle),
             'n' => self.change_queue(Change::Next(None)),
             'p' => self.change_queue(Change::Previous),

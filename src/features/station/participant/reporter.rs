@@ -11,6 +11,7 @@ use crate::reporting::monitor::stats::StatsState;
 use crate::reporting::monitor::status::Unavailable;
 use crate::reporting::notice::{Notice, Stats};
 use lanradio_core::playout::Statistics;
+use lanradio_core::playout::need::{Peak, USUAL_LATENCY, advised_ms};
 use lanradio_core::playout::player::Player;
 use lanradio_core::playout::recent::Recent;
 use lanradio_wire::StationId;
@@ -29,6 +30,10 @@ pub(super) struct Reporter {
     recent: Recent,
     /// The counters may have grown because of sleep since the last report.
     is_waking: bool,
+    /// The loudspeaker's underruns at the last report.
+    underruns: Option<u64>,
+    /// The buffers with which the sound device had a shortened period, and ran empty.
+    failed_buffers: Peak,
     song_copied: bool,
     all_copied: bool,
     short_buffer: bool,
@@ -123,9 +128,26 @@ impl Reporter {
                 .and(in_step(cx.member, cx.speaker))
                 .map(InStep::timing),
             cuts: u32::try_from(statistics.cuts).unwrap_or(u32::MAX),
+            needed_buffer_ms: self.needed_buffer_ms(cx),
             ..statistics.report(lately)
         };
         cx.member.engine.set_report(report);
+    }
+
+    /// The buffer that this room advises. An underrun does not show how much more time the device needs, so it doubles the buffer.
+    fn needed_buffer_ms(&mut self, cx: &Context<'_>) -> Option<u32> {
+        let underruns = cx.speaker?.underruns;
+        let before = self.underruns.replace(underruns);
+        let player = cx.member.engine.selector().player()?;
+        let budget = player.device_budget();
+        if before.is_some_and(|before| before < underruns)
+            && budget.is_some_and(|budget| budget < USUAL_LATENCY)
+        {
+            self.failed_buffers.record(player.buffer(), cx.now);
+        }
+        let failed = self.failed_buffers.get(cx.now).unwrap_or_default();
+        let needed = player.needed_buffer(cx.now)?.max(2 * failed);
+        Some(u32::try_from(advised_ms(needed)).unwrap_or(u32::MAX))
     }
 
     fn report_unavailable(&mut self, cx: &mut Context<'_>) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::{Participant, quorum};
 use crate::output::device::desktop::Silence;
+use lanradio_core::playout::need::advised_ms;
 use lanradio_core::playout::player::Lag;
 use lanradio_core::site::{Site, Symptom};
 use lanradio_core::station::Node;
@@ -15,11 +16,6 @@ use lanradio_wire::{FRAME, FrameIndex, at_port};
 
 /// A leader that has sent this much less than the time that has passed has been waiting for its music.
 const MAX_SHORTFALL: Duration = Duration::from_millis(200);
-/// A suggested buffer is rounded up to a multiple of this, so that it rarely changes.
-const BUFFER_STEP_MS: u128 = 50;
-/// Below `SHORT_BUFFER_MS` the user wants little delay, so the steps are finer.
-const SHORT_BUFFER_MS: u128 = 150;
-const SHORT_BUFFER_STEP_MS: u128 = 10;
 /// Neighbouring rooms that are further apart than this begin to sound like an echo.
 const MAX_CLOCK_UNCERTAINTY: Duration = Duration::from_millis(10);
 /// Copying is a problem once it has stalled for this long. A roam or a takeover interrupts it for a few seconds.
@@ -129,11 +125,7 @@ impl Participant {
             Lag::Device => Cause::SlowDevice,
             Lag::OwnBuffer => Cause::OwnBuffer,
         };
-        let step_ms = match buffer.as_millis() {
-            ..SHORT_BUFFER_MS => SHORT_BUFFER_STEP_MS,
-            _ => BUFFER_STEP_MS,
-        };
-        let buffer = format!("{}ms", buffer.as_millis().next_multiple_of(step_ms));
+        let buffer = format!("{}ms", advised_ms(buffer));
         self.speaker?
             .in_step
             .map(|_| Symptom::about(cause, &buffer))

@@ -370,6 +370,7 @@ impl Host {
                 | Output::Rejoin
                 | Output::Renew
                 | Output::Moved
+                | Output::ToggleStatistics
                 | Output::Bridged(_) => {}
             }
         }

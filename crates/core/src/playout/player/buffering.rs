@@ -1,4 +1,4 @@
-//! The player's current buffer length, and the delay measurements that adjust it.
+//! The player's current buffer length, the delay measurements that adjust it, and the length that would suffice.
 //!
 //! An [`AdaptiveBuffer`] may change its length between any two frames. Each frame is still decided once and in order, because only the next
 //! frame's play time is ever consulted. A missing frame is decided [`MAX_OVERDUE`] after its play time, while the sound device plays from
@@ -7,6 +7,7 @@
 use super::*;
 use crate::playout::adaptive::JUMP;
 use crate::playout::adaptive::MAX_OVERDUE;
+use crate::playout::need::{USUAL_LATENCY, Waits};
 use crate::playout::probation::Head;
 use crate::playout::store::Via;
 use lanradio_wire::time::ClockMap;
@@ -19,10 +20,11 @@ const REPAIRED_WITHIN: Duration = Duration::from_secs(10);
 /// A larger step of the clock mapping means that the network delay has changed. Clock drift is slower.
 const SHIFT_US: u64 = 5_000;
 
-/// The adaptive buffer, and the state that selects the frames that it measures.
+/// The adaptive buffer, the waits for frames, and the state that selects the frames that both measure.
 #[derive(Debug)]
 pub(super) struct Buffering {
     adaptive: Option<AdaptiveBuffer>,
+    waits: Waits,
     /// When the stream was last heard.
     streamed_at: Instant,
     /// Repairs of frames that were due before this time are not measured.
@@ -35,12 +37,12 @@ pub(super) struct Buffering {
 const SHORT_BUDGET: Duration = Duration::from_millis(90);
 const PERIOD_GROWTH: Duration = Duration::from_millis(50);
 
-/// The reason why a listener plays after the others.
+/// The reason why a listener is out of step with the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lag {
     /// Its device's latency and its negative delay do not fit into the buffer.
     Device,
-    /// It has a buffer of its own, which is longer than the station's or too short for its device.
+    /// It has a buffer of its own, which differs from the station's or is too short for its device.
     OwnBuffer,
 }
 
@@ -48,6 +50,7 @@ impl Buffering {
     pub(super) fn new(config: &Config) -> Buffering {
         Buffering {
             adaptive: config.buffer.adaptive(config.default_buffer),
+            waits: Waits::default(),
             streamed_at: Instant::default(),
             repairs_from: Instant::default(),
             repaired_at: None,
@@ -122,7 +125,9 @@ impl Player {
                 .station_buffer
                 .filter(|buffer| *buffer < self.config.default_buffer)?,
         };
-        let budget = delay.saturating_sub(self.least_wait()).max(self.least_latency());
+        let budget = delay
+            .saturating_sub(self.least_wait())
+            .max(self.least_latency());
         Some(Duration::from_millis(budget.as_millis() as u64))
     }
 
@@ -134,8 +139,58 @@ impl Player {
         (heard_us - station_buffer.as_micros() as i64).saturating_sub(self.config.delay_us)
     }
 
-    /// If this listener plays late: why, and the shortest buffer with which all listeners would be in step.
+    /// If this listener plays late or early: why, and the shortest buffer with which all listeners would be in step with it.
     pub fn lag(&self) -> Option<(Lag, Duration)> {
+        let least = self.buffer_for_device();
+        match self.buffering.adaptive {
+            _ if self.offset_us() == 0 => None,
+            None if self.config.buffer == BufferChoice::Station => Some((Lag::Device, least)),
+            None => Some((Lag::OwnBuffer, self.buffer().max(least))),
+            Some(_) => Some((Lag::OwnBuffer, self.buffer() + self.config.output_latency)),
+        }
+    }
+
+    /// The shortest station buffer with which this listener would have played in step and without a gap in the last ten minutes; `None`
+    /// if no frame has arrived in that time.
+    pub fn needed_buffer(&self, now: Instant) -> Option<Duration> {
+        let wait = self.buffering.waits.needed(now)?;
+        let latency = self.config.output_latency;
+        if latency.is_zero() {
+            // Without a device, the network has the whole buffer. A negative delay must leave it its least share.
+            let is_early = self.config.delay_us < 0;
+            return Some(self.buffer_for(if is_early { wait.max(LEAST_WAIT) } else { wait }));
+        }
+        // Most of an ordinary device's latency is its periods and its slack, which shrink with its budget.
+        let budget = self.device_budget().unwrap_or(Duration::MAX);
+        let own_latency = latency.saturating_sub(self.cuts.slack());
+        let is_ordinary = own_latency <= budget.min(USUAL_LATENCY) * 3 / 4;
+        if wait > LEAST_WAIT {
+            // The network gets more than its least share only when the device has all that it can use.
+            let usable = if budget >= USUAL_LATENCY && budget > latency {
+                latency
+            } else if is_ordinary {
+                USUAL_LATENCY
+            } else {
+                own_latency + USUAL_LATENCY
+            };
+            return Some(self.buffer_for(wait + usable));
+        }
+        let mut for_device = if is_ordinary {
+            self.buffer_for(LEAST_LATENCY + LEAST_WAIT)
+        } else {
+            self.buffer_for_device()
+        };
+        if self.buffering.adaptive.is_none() && self.offset_us() <= 0 {
+            // Only a trial shows whether a device can do with less than `LEAST_LATENCY`.
+            for_device = for_device.min(self.buffer());
+        }
+        // This is the inverse of `least_wait`.
+        let for_network = (wait * 4).min(wait + LEAST_LATENCY);
+        Some(for_device.max(for_network))
+    }
+
+    /// The shortest buffer that has room for the device's present latency.
+    fn buffer_for_device(&self) -> Duration {
         let mut latency = self.config.output_latency;
         // A device that cannot meet a budget below `LEAST_LATENCY` has fallen back to the period for that one.
         let budget = self.device_budget().map(|budget| budget.max(LEAST_LATENCY));
@@ -144,15 +199,13 @@ impl Player {
         } else if !latency.is_zero() {
             latency = latency.max(LEAST_LATENCY);
         }
-        let least_us = (latency + LEAST_WAIT).as_micros() as i64;
-        let least =
-            Duration::from_micros(least_us.saturating_sub(self.config.delay_us).max(0) as u64);
-        match self.buffering.adaptive {
-            _ if self.offset_us() <= 0 => None,
-            None if self.config.buffer == BufferChoice::Station => Some((Lag::Device, least)),
-            None => Some((Lag::OwnBuffer, self.buffer().max(least))),
-            Some(_) => Some((Lag::OwnBuffer, self.buffer() + self.config.output_latency)),
-        }
+        self.buffer_for(latency + LEAST_WAIT)
+    }
+
+    /// The buffer with which this listener, with its own delay, has `time` for the network and the device.
+    fn buffer_for(&self, time: Duration) -> Duration {
+        let buffer_us = (time.as_micros() as i64).saturating_sub(self.config.delay_us);
+        Duration::from_micros(buffer_us.max(0) as u64)
     }
 
     /// Sets the sound device's latency.
@@ -190,7 +243,26 @@ impl Player {
         self.play_time(index).map(|at| at + grace)
     }
 
-    /// Reports the lateness of a frame's first copy to the adaptive buffer.
+    /// Measures how long this listener has waited for a frame, and for those that the frame skips.
+    pub(super) fn measure_wait(&mut self, head: &Head) {
+        let plays = matches!(self.phase, Phase::Playing { .. });
+        let is_waking = self.is_waking();
+        let waits = &mut self.buffering.waits;
+        let due = self.clock.local(head.slot().due_us());
+        let Some(due) = due.filter(|_| plays && !is_waking) else {
+            return waits.handle_break();
+        };
+        // The stream skips the backlog of a cut.
+        let is_after_cut =
+            self.cuts.may_be_overdue(head) || self.cuts.is_backlog(head.index.minus(1));
+        if head.via.is_local() || is_after_cut {
+            waits.handle_untimed(head.index);
+        } else {
+            waits.handle_frame(head.index, due, head.arrived, self.now);
+        }
+    }
+
+    /// Measures the lateness of a frame's first copy.
     pub(super) fn measure(&mut self, head: &Head) {
         let plays = matches!(self.phase, Phase::Playing { .. });
         let buffering = &mut self.buffering;
@@ -200,13 +272,11 @@ impl Player {
             }
             buffering.streamed_at = buffering.streamed_at.max(head.arrived);
         }
-        let (Some(adaptive), Some(due)) = (
-            buffering.adaptive.as_mut().filter(|_| plays),
-            self.clock.local(head.slot().due_us()),
-        ) else {
+        let Some(due) = self.clock.local(head.slot().due_us()).filter(|_| plays) else {
             return;
         };
-        if matches!(head.via, Via::Unicast | Via::Multicast) {
+        let is_repair = matches!(head.via, Via::Unicast | Via::Multicast);
+        if is_repair {
             buffering.repaired_at = Some(head.arrived);
         }
         let counts = match head.via {
@@ -215,7 +285,13 @@ impl Player {
             Via::Replica | Via::Fetched => false,
             Via::Unicast | Via::Multicast => due >= buffering.repairs_from,
         };
-        if counts && !self.cuts.may_be_overdue(head) {
+        if !counts || self.cuts.may_be_overdue(head) {
+            return;
+        }
+        if is_repair && self.woke_at.is_none() {
+            buffering.waits.handle_repair(due, head.arrived);
+        }
+        if let Some(adaptive) = &mut buffering.adaptive {
             adaptive.handle_frame(head.arrived.micros_after(due), head.arrived);
         }
     }
@@ -224,17 +300,17 @@ impl Player {
     pub(super) fn measure_hole(&mut self, index: FrameIndex) {
         let due = self.runs.slot(index).map(|slot| slot.due_us());
         let due = due.and_then(|due_us| self.clock.local(due_us));
+        let wait = self.wait();
         let buffering = &mut self.buffering;
         let is_repaired = buffering
             .repaired_at
             .is_some_and(|at| self.now.since(at) <= REPAIRED_WITHIN);
         let continues = self.high.is_some_and(|high| high > index);
-        if let Some(adaptive) = &mut buffering.adaptive
-            && is_repaired
-            && continues
-            && due.is_some_and(|due| due >= buffering.repairs_from)
-        {
-            adaptive.handle_hole();
+        if is_repaired && continues && due.is_some_and(|due| due >= buffering.repairs_from) {
+            buffering.waits.handle_hole(wait, self.now);
+            if let Some(adaptive) = &mut buffering.adaptive {
+                adaptive.handle_hole();
+            }
         }
     }
 

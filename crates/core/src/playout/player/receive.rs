@@ -320,6 +320,7 @@ impl Player {
                 Err(Rejection::Replaced(index))
             };
         }
+        self.measure_wait(&head);
         if index < self.next().unwrap_or(self.floor) {
             return self.keep_old(&head, payload);
         }

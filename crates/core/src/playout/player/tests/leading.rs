@@ -109,8 +109,20 @@ fn offset_is_all_lateness_but_the_chosen_delay_and_the_suggested_buffer_removes_
         (station, 160, -320, 20, Some((Lag::Device, 520))),
         (station, 0, -600, 140, Some((Lag::Device, 640))),
         (station, 520, 0, 60, Some((Lag::Device, 560))),
-        (BufferChoice::Fixed(ms(300)), 160, 0, -200, None),
-        (BufferChoice::Fixed(ms(100)), 160, 0, -300, None),
+        (
+            BufferChoice::Fixed(ms(300)),
+            160,
+            0,
+            -200,
+            Some((Lag::OwnBuffer, 300)),
+        ),
+        (
+            BufferChoice::Fixed(ms(100)),
+            160,
+            0,
+            -300,
+            Some((Lag::OwnBuffer, 250)),
+        ),
         (
             BufferChoice::Fixed(ms(800)),
             160,
@@ -176,18 +188,29 @@ fn delay_never_rises_as_the_buffer_falls() {
 #[test]
 fn short_buffer_is_obeyed_and_shared_between_the_network_and_the_device() {
     let ms = Duration::from_millis;
-    for (station_ms, wait_ms, budget_ms) in [(20, 5, 15), (40, 10, 30), (60, 20, 40), (80, 40, 40), (100, 40, 60)] {
+    for (station_ms, wait_ms, budget_ms) in [
+        (20, 5, 15),
+        (40, 10, 30),
+        (60, 20, 40),
+        (80, 40, 40),
+        (100, 40, 60),
+    ] {
         let player = on_device(BufferChoice::Station, 0, station_ms, 0).player;
-        assert_eq!((player.wait(), player.device_budget()), (ms(wait_ms), Some(ms(budget_ms))));
+        assert_eq!(
+            (player.wait(), player.device_budget()),
+            (ms(wait_ms), Some(ms(budget_ms)))
+        );
         assert_eq!((player.offset_us(), player.lag()), (0, None));
     }
 }
 
 #[test]
 fn room_that_cannot_meet_a_short_buffer_plays_late_and_names_one_that_works() {
-    for (station_ms, delay_ms, least_ms, offset_ms, needed_ms) in
-        [(20, 0, 30, 15, 80), (20, -10, 0, 10, 90), (80, -20, 0, 20, 100)]
-    {
+    for (station_ms, delay_ms, least_ms, offset_ms, needed_ms) in [
+        (20, 0, 30, 15, 80),
+        (20, -10, 0, 10, 90),
+        (80, -20, 0, 20, 100),
+    ] {
         let player = on_device(BufferChoice::Station, delay_ms, station_ms, least_ms).player;
         assert_eq!(player.offset_us(), offset_ms * 1_000);
         let needed = Duration::from_millis(needed_ms);

@@ -1,6 +1,7 @@
 //! Tests of the player in virtual time.
 
 mod adapting;
+mod advising;
 mod counting;
 mod cuts;
 mod endings;

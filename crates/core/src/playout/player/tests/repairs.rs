@@ -13,7 +13,12 @@ const MS: Duration = Duration::from_millis(1);
 
 impl Listener {
     /// Delivers the packet as a repair at `now`.
-    fn repair(&mut self, packet: Packet, via: Via, now: Instant) -> Result<(), Rejection> {
+    pub(super) fn repair(
+        &mut self,
+        packet: Packet,
+        via: Via,
+        now: Instant,
+    ) -> Result<(), Rejection> {
         let payload = packet.index.to_be_bytes();
         let (index, slot) = (FrameIndex(packet.index), Slot(packet.index + packet.idle));
         let header = (packet.term, packet.plan, packet.flags);
