@@ -21,6 +21,10 @@ const SLOWER: f64 = 3.0;
 /// How many times as many bytes the longest queue may need, because its operations have longer numbers.
 const LARGER: f64 = 1.03;
 
+/// The CPU time of both nodes for an edit of the whole queue, in milliseconds. Each then takes well under the 200 ms after which a silent
+/// leader is replaced.
+const WHOLE_QUEUE_MS: f64 = 240.0;
+
 /// The values of one figure for each of the [`SIZES`].
 type Values = [Vec<f64>; 3];
 
@@ -43,19 +47,37 @@ pub(crate) fn scene() -> Vec<Figure> {
         ..figure("Memory per song on a standby", "B", memory, None)
     });
     let load = measure(&mut pairs, 3, |pair| drop(pair.restart_standby()));
-    let shuffle = measure(&mut pairs, 3, |pair| _ = pair.edit(Edit::Shuffle));
-    let clear = measure(&mut pairs, 1, |pair| _ = pair.edit(Edit::Clear));
-    let linear = [
-        ("loading the queue on a new standby", load),
-        ("a shuffle", shuffle),
-        ("clearing the queue", clear),
-    ];
-    let linear = linear.map(|(what, micros)| {
-        let millis = micros.map(|values| values.iter().map(|micros| micros / 1_000.0).collect());
-        figure(&format!("CPU time of {what}"), "ms", millis, None)
-    });
-    figures.push(worst(linear, |figure| figure.median().unwrap()));
+    figures.push(in_millis("loading the queue on a new standby", load));
+    figures.push(whole_edits(&mut pairs));
     figures
+}
+
+/// The slowest of the edits that concern every song.
+fn whole_edits(pairs: &mut [Pair; 3]) -> Figure {
+    let mut edits = [
+        (Edit::Shuffle, "a shuffle"),
+        (Edit::Clear, "clearing the queue"),
+        (Edit::Undo, "undoing a clear"),
+    ]
+    .map(|(edit, what)| (edit, what, Values::default()));
+    for _ in 0..3 {
+        for (edit, _, values) in &mut edits {
+            let round = measure(pairs, 1, |pair| _ = pair.edit(*edit));
+            for (values, micros) in values.iter_mut().zip(round) {
+                values.extend(micros);
+            }
+        }
+    }
+    let figures = edits.map(|(_, what, micros)| Figure {
+        goal: Some(Goal::AtMost(WHOLE_QUEUE_MS)),
+        ..in_millis(what, micros)
+    });
+    worst(figures, |figure| figure.median().unwrap())
+}
+
+fn in_millis(what: &str, micros: Values) -> Figure {
+    let millis = micros.map(|values| values.iter().map(|micros| micros / 1_000.0).collect());
+    figure(&format!("CPU time of {what}"), "ms", millis, None)
 }
 
 fn single_edits(pairs: &mut [Pair; 3]) -> Vec<Figure> {
@@ -157,8 +179,8 @@ fn figure(what: &str, unit: &'static str, values: Values, factor: Option<f64>) -
         goal: factor.map(|factor| Goal::AtMost((factor * short).floor())),
         method: format!(
             "A leader and a standby in one process, without sockets or codecs. CPU time is that of both nodes, until the standby has the \
-             edit. Traffic leaves out HTTP headers. The table shows the one of six kinds of edit that grows most, and the slowest of loading, \
-             shuffling and clearing. Each song has 55 bytes of title, artist and album. The bounds on time and traffic are {SLOWER} and \
+             edit. Traffic leaves out HTTP headers. The table shows the one of six kinds of edit that grows most, and the slowest of shuffling, \
+             clearing and undoing. Each song has 55 bytes of title, artist and album. The bounds on time and traffic are {SLOWER} and \
              {LARGER} times the figure for 1,000 songs."
         ),
         ..long

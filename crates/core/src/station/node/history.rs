@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::{Node, NodeContext};
 use crate::station::plan::Origin;
-use crate::station::queue::{EntryId, History, Stamp};
+use crate::station::queue::{EntryId, History, IdSet, Stamp};
 use lanradio_wire::TrackId;
 use lanradio_wire::time::Instant;
 
@@ -23,8 +23,8 @@ pub(super) struct Edits {
     seen: Vec<(u64, Instant)>,
     /// The state of the queue when the edits were last compared.
     stamp: Stamp,
-    /// The songs of the history in ascending order, and their whole encodings from the oldest on.
-    songs: Vec<EntryId>,
+    /// The songs of the history, and their whole encodings from the oldest on.
+    songs: IdSet,
     encodings: Vec<TrackId>,
 }
 
@@ -36,7 +36,7 @@ impl Node {
 
     /// Whether this song has been removed, and may yet return.
     pub fn may_return(&self, song: EntryId) -> bool {
-        self.ctx.edits.songs.binary_search(&song).is_ok()
+        self.ctx.edits.songs.contains(&song)
     }
 
     /// The whole encodings of the songs that may return, oldest first.
@@ -71,8 +71,8 @@ impl NodeContext {
         if seen == *known && history.count() == self.edits.songs.len() {
             return;
         }
-        let mut songs = Vec::from_iter(history.songs().map(|song| song.id));
-        songs.sort_unstable();
+        let mut songs = IdSet::with_capacity_and_hasher(history.count(), Default::default());
+        songs.extend(history.songs().map(|song| song.id));
         self.edits.encodings = history.encodings().collect();
         self.edits.songs = songs;
         self.edits.seen = seen;

@@ -181,7 +181,10 @@ impl Planning<'_> {
         let stays = |owner: &NodeId| {
             *owner == self.peers.me || busy.contains(owner) && !self.peers.has_dropped_out(*owner)
         };
-        songs.map(|song| song.owner).filter(stays).collect()
+        let mut owners = BTreeSet::new();
+        owners.extend(songs.map(|song| song.owner));
+        owners.retain(stays);
+        owners
     }
 
     /// Whether a song is playing, as opposed to a pause, live sound or the wait for a chosen song.

@@ -2,8 +2,6 @@
 //!
 //! Every operation is total: one that names an unknown entry changes nothing, except that a removal is remembered.
 
-use std::collections::BTreeSet;
-
 use super::list::{EntryList, Key};
 use super::order::{cursor_key, start};
 use super::shuffle::{Credit, close_loop, shuffle};
@@ -98,23 +96,30 @@ impl Queue {
         }
         self.state.is_cleared = false;
         if entry.turn == Turn::Fallback {
-            self.fallback.insert_after(Key::MAX, entry.clone());
+            self.fallback.insert_after(Key::MAX, [entry.clone()]);
             return;
         }
         if place == Place::Played {
             return self.insert_as_played(entry.clone());
         }
-        if entry.turn == Turn::Looped && !self.is_looped() {
+        if entry.turn == Turn::Looped {
+            self.begin_loop(number);
+        }
+        let after = self.place(place, entry);
+        self.main.insert_after(after, [entry.clone()]);
+        if place == Place::End && self.is_one_off(entry) {
+            self.state.last_one_off = Some(entry.id);
+        }
+    }
+
+    /// Makes the queue a loop of the looped entries that are added from now on, unless it is a loop already.
+    pub(super) fn begin_loop(&mut self, number: u64) {
+        if !self.is_looped() {
             self.state.spent = self.passed().map(|entry| entry.id).collect();
             self.state.laps = Some(Laps {
                 since: number,
                 includes_earlier: false,
             });
-        }
-        let after = self.place(place, entry);
-        self.main.insert_after(after, entry.clone());
-        if place == Place::End && self.is_one_off(entry) {
-            self.state.last_one_off = Some(entry.id);
         }
     }
 
@@ -125,7 +130,7 @@ impl Queue {
         if self.is_one_off(&entry) {
             self.state.spent.insert(entry.id);
         }
-        self.main.insert_after(0, entry);
+        self.main.insert_after(0, [entry]);
     }
 
     /// Whether a new entry belongs to a list that `clear` has ended. A list is named after the node that began it.
@@ -224,28 +229,33 @@ impl Queue {
 
     /// Sweeps the matching entries by rebuilding the lists, which is several times as fast as removing a long list entry by entry.
     pub(super) fn remove_where(&mut self, should_remove: impl Fn(&Queue, &Entry) -> bool) {
-        let all = self.entries().chain(self.fallback_entries());
-        let gone = all.filter(|entry| should_remove(self, entry));
-        let tombstones: Vec<Tombstone> = gone
-            .map(|entry| Tombstone::of(entry, Cause::Swept))
-            .collect();
-        let gone: BTreeSet<EntryId> = tombstones.iter().map(|tombstone| tombstone.id).collect();
+        let mut tombstones = Vec::new();
+        let [main, fallback] = [&self.main, &self.fallback].map(|list| {
+            let mut kept = Vec::new();
+            for entry in list.range(..) {
+                if should_remove(self, entry) {
+                    tombstones.push(Tombstone::of(entry, Cause::Swept));
+                } else {
+                    kept.push(entry.clone());
+                }
+            }
+            EntryList::of(kept)
+        });
         for tombstone in tombstones {
             self.tombstones.push(tombstone);
         }
+        let is_gone = |id: &EntryId| main.key(*id).or(fallback.key(*id)).is_none();
         let at_cursor = |state: &State| {
             let ids = [state.cursor, state.fallback_cursor].map(Cursor::entry);
-            ids.into_iter().flatten().find(|id| gone.contains(id))
+            ids.into_iter().flatten().find(is_gone)
         };
         while let Some(id) = at_cursor(&self.state) {
             self.remove(id, Cause::Swept);
         }
-        self.state.spent.retain(|id| !gone.contains(id));
-        self.state.outgoing.take_if(|song| gone.contains(song));
-        for list in [&mut self.main, &mut self.fallback] {
-            let kept = list.range(..).filter(|entry| !gone.contains(&entry.id));
-            *list = EntryList::of(kept.cloned().collect());
-        }
+        self.state.spent.retain(|id| !is_gone(id));
+        self.state.outgoing.take_if(|song| is_gone(song));
+        self.main = main;
+        self.fallback = fallback;
     }
 
     fn move_before(&mut self, id: EntryId, before: Option<EntryId>) {
@@ -260,7 +270,7 @@ impl Queue {
             after = after.max(cursor);
         }
         if let Some(entry) = self.main.remove(id) {
-            self.main.insert_after(after, entry);
+            self.main.insert_after(after, [entry]);
         }
     }
 
@@ -280,22 +290,19 @@ impl Queue {
         self.main = EntryList::of(entries);
     }
 
-    /// Records a shuffle. Returns the main list, and the position in it from which the entries are to be shuffled.
+    /// Records a shuffle. Takes the main list, and returns its entries with the position from which they are to be shuffled.
     fn begin_shuffle(&mut self, by_user: bool, number: u64) -> (Vec<SharedEntry>, usize) {
         if by_user {
             self.state.shuffled_at = number;
         }
         let cursor = cursor_key(&self.main, self.state.cursor);
+        let mut first = self.main.range(..=cursor).count();
+        let mut entries = std::mem::take(&mut self.main).into_entries();
         // In a loop, all others come after the entry at the cursor.
-        let fixed = if self.is_looped() { cursor } else { 0 };
-        let mut entries: Vec<_> = self.main.range(fixed..=cursor).cloned().collect();
-        let first = entries.len();
-        entries.extend(
-            self.main
-                .range(..fixed)
-                .chain(self.main.range(cursor + 1..))
-                .cloned(),
-        );
+        if self.is_looped() && first > 0 {
+            entries[..first].rotate_right(1);
+            first = 1;
+        }
         (entries, first)
     }
 
@@ -343,7 +350,7 @@ impl Queue {
             && self.main.range(first..key).next().is_some()
             && let Some(entry) = self.main.remove(id)
         {
-            self.main.insert_after(first.saturating_sub(1), entry);
+            self.main.insert_after(first.saturating_sub(1), [entry]);
         }
         *self.list_of(id).1 = Cursor::After(id);
     }

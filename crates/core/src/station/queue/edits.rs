@@ -171,7 +171,7 @@ impl Queue {
         for id in wishes {
             if let Some(wish) = self.main.remove(*id) {
                 let key = after.and_then(|after| self.main.key(after));
-                self.main.insert_after(key.unwrap_or(u64::MAX), wish);
+                self.main.insert_after(key.unwrap_or(u64::MAX), [wish]);
                 after = Some(*id);
             }
         }

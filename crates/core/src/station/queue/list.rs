@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;
 
 use super::entry::{Entry, EntryId, SharedEntry};
+use super::id_map::IdMap;
 use lanradio_wire::{NodeId, TrackId};
 
 /// An entry's position. Keys start at 1, so 0 is before all entries.
@@ -20,7 +21,7 @@ const GAP: Key = 1 << 24;
 #[derive(Clone, Debug, Default)]
 pub(super) struct EntryList {
     entries: BTreeMap<Key, SharedEntry>,
-    keys: BTreeMap<EntryId, Key>,
+    keys: IdMap<Key>,
     /// The entries that have packets.
     encoded: BTreeSet<Key>,
     /// The entries whose encoding id differs from their entry id.
@@ -37,26 +38,17 @@ pub(super) struct EntryList {
 impl EntryList {
     /// A list of these entries, in order. If several share an id, only the first is kept.
     pub(super) fn of(entries: Vec<SharedEntry>) -> EntryList {
-        let keyed = || {
-            entries
-                .iter()
-                .enumerate()
-                .map(|(at, entry)| ((at as Key + 1) * GAP, entry))
-        };
-        let keys: BTreeMap<_, _> = keyed().rev().map(|(key, entry)| (entry.id, key)).collect();
-        let is_first = |(key, entry): &(Key, &SharedEntry)| {
-            keys.len() == entries.len() || keys.get(&entry.id) == Some(key)
-        };
         let mut list = EntryList::default();
-        let unique: Vec<_> = keyed().filter(is_first).collect();
-        for (key, entry) in &unique {
-            list.index(*key, entry);
-        }
-        list.entries = unique
-            .into_iter()
-            .map(|(key, entry)| (key, entry.clone()))
-            .collect();
-        EntryList { keys, ..list }
+        list.keys.reserve(entries.len());
+        let keyed = (1..).map(|at| at * GAP).zip(entries);
+        let unique = keyed.filter(|(key, entry)| list.index(*key, entry));
+        list.entries = unique.collect();
+        list
+    }
+
+    /// Its entries, in order.
+    pub(super) fn into_entries(self) -> Vec<SharedEntry> {
+        self.entries.into_values().collect()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -157,14 +149,21 @@ impl EntryList {
         })
     }
 
-    /// Inserts an entry directly after the position `after`, and returns its key.
-    pub(super) fn insert_after(&mut self, after: Key, entry: SharedEntry) -> Key {
+    /// Inserts entries directly after the position `after`.
+    pub(super) fn insert_after(
+        &mut self,
+        after: Key,
+        new: impl IntoIterator<Item = SharedEntry, IntoIter: ExactSizeIterator>,
+    ) {
+        let new = new.into_iter();
+        self.keys.reserve(new.len());
         let before = self.entries.range(..=after).next_back();
         let low = before.map_or(0, |(key, _)| *key);
-        // The first `count` entries after the new one are spread out, where `count` is the least for which they get enough room.
+        // The entries after the new ones are spread out too, as few of them as leave enough room between all.
         let mut moved = Vec::new();
         let mut step = GAP;
-        for (key, count) in self.entries.range(low + 1..).map(|(key, _)| *key).zip(2..) {
+        let later = self.entries.range(low + 1..).map(|(key, _)| *key);
+        for (key, count) in later.zip(new.len() as Key + 1..) {
             if key - low >= count * count {
                 step = (key - low) / count;
                 break;
@@ -172,10 +171,9 @@ impl EntryList {
             moved.push(key);
         }
         let moved: Vec<_> = moved.into_iter().filter_map(|key| self.take(key)).collect();
-        for (entry, at) in [entry].into_iter().chain(moved).zip(1..) {
+        for (entry, at) in new.chain(moved).zip(1..) {
             self.put(low + at * step, entry);
         }
-        low + step
     }
 
     pub(super) fn remove(&mut self, id: EntryId) -> Option<SharedEntry> {
@@ -193,12 +191,16 @@ impl EntryList {
     }
 
     fn put(&mut self, key: Key, entry: SharedEntry) {
-        self.index(key, &entry);
-        self.keys.insert(entry.id, key);
-        self.entries.insert(key, entry);
+        if self.index(key, &entry) {
+            self.entries.insert(key, entry);
+        }
     }
 
-    fn index(&mut self, key: Key, entry: &Entry) {
+    /// Adds an entry to the indexes. Returns false if its id is taken.
+    fn index(&mut self, key: Key, entry: &Entry) -> bool {
+        if *self.keys.entry(entry.id).or_insert(key) != key {
+            return false;
+        }
         if entry.encoding != entry.id.into() {
             self.renamed.insert(entry.encoding, key);
         }
@@ -213,6 +215,7 @@ impl EntryList {
             (None, true) => self.missing.entry(entry.owner).or_default().insert(key),
             (None, false) => self.unencoded.entry(entry.owner).or_default().insert(key),
         };
+        true
     }
 
     fn take(&mut self, key: Key) -> Option<SharedEntry> {

@@ -6,7 +6,7 @@
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// What follows the main artist in a credit, in lower case.
+/// What follows the main artist in a credit, in lower case. Each begins with a comma or a space.
 const GUESTS: [&str; 6] = [", ", " feat. ", " feat ", " featuring ", " ft. ", " (feat"];
 
 /// A song's position on its album, and what shows that it belongs there.
@@ -69,7 +69,8 @@ impl AlbumPlace {
 /// A hash of the main artist in a credit; `None` if it is empty.
 pub(super) fn artist_key(credit: &str) -> Option<u64> {
     let credit = credit.to_lowercase();
-    let end = GUESTS.iter().filter_map(|mark| credit.find(mark)).min();
+    let mut breaks = credit.match_indices([',', ' ']).map(|(at, _)| at);
+    let end = breaks.find(|at| GUESTS.iter().any(|mark| credit[*at..].starts_with(mark)));
     name_key(&credit[..end.unwrap_or(credit.len())])
 }
 

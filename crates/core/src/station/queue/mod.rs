@@ -10,6 +10,7 @@ mod apply;
 mod edits;
 mod entry;
 mod history;
+mod id_map;
 mod intent;
 mod list;
 mod log;
@@ -30,6 +31,7 @@ pub use entry::{
     Entry, EntryId, Finished, Label, ListId, Loss, MAX_FRAMES, Packets, SharedEntry, SourceId, Turn,
 };
 pub use history::{Edit, EditKind, History, Playback, Removed};
+pub(crate) use id_map::IdSet;
 pub use intent::{Intent, RequestSeeds};
 use lanradio_wire::command::{Outcome, Repeat};
 use lanradio_wire::{NodeId, TrackId};

@@ -1,9 +1,9 @@
 //! Random orders in which no artist follows itself while that can be avoided.
 //!
 //! Each artist's songs are spread over the whole order, and the copies of one song are spread among its artist's in the same way. The
-//! result depends only on the seed and the credits, so every node finds the same.
+//! result depends only on the seed and the credits, so every node finds the same. Stored queues hold only the seed, so it must never change.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, BinaryHeap};
 
 use super::Entry;
 use super::mastering::{artist_key, name_key};
@@ -48,19 +48,19 @@ pub fn shuffle<T>(
     seed: u64,
 ) -> Vec<T> {
     let mut random = Random::new(seed);
-    let mut artists: BTreeMap<u64, BTreeMap<u64, VecDeque<T>>> = BTreeMap::new();
-    for song in songs {
-        let key = credit(&song);
-        let copies = artists.entry(key.artist).or_default().entry(key.song);
-        copies.or_default().push_back(song);
+    let mut order: Vec<Numbered> = songs.iter().map(credit).zip(0..).collect();
+    order.sort_unstable();
+    let has_same_artist = |one: &Numbered, other: &Numbered| one.0.artist == other.0.artist;
+    for own in order.chunk_by_mut(has_same_artist) {
+        interleave(own, |one, other| one.0 == other.0, &mut random);
     }
-    let artists = artists.into_values();
-    let artists = artists.map(|own| interleave(own.into_values().collect(), &mut random));
-    let mut songs = Vec::from(interleave(artists.collect(), &mut random));
+    interleave(&mut order, has_same_artist, &mut random);
     if let Some(before) = before {
-        open_after(before, &mut songs, credit);
+        open_after(before, &mut order, |(credit, _)| *credit);
     }
-    songs
+    let mut songs = Vec::from_iter(songs.into_iter().map(Some));
+    let shuffled = order.into_iter().filter_map(|(_, at)| songs[at].take());
+    shuffled.collect()
 }
 
 /// Gives a shuffled loop another last song, if that avoids a repetition where it starts again. The first song stays.
@@ -72,40 +72,72 @@ pub fn close_loop<T>(songs: &mut [T], credit: impl Fn(&T) -> Credit) {
     }
 }
 
-/// Merges groups that are not empty, keeping the order within each. A group follows itself only if it outnumbers all others together.
-fn interleave<T>(mut groups: Vec<VecDeque<T>>, random: &mut Random) -> VecDeque<T> {
-    let sizes = Vec::from_iter(groups.iter().map(|group| group.len() as u64));
-    // A group of n divides the order into n equal parts, and is due at a random place in each.
-    let mut place = |group: usize, left: usize| {
-        ((sizes[group] - left as u64) << 32 | random.bits() >> 32) / sizes[group]
-    };
-    let lengths = || groups.iter().map(VecDeque::len).zip(0..);
-    let mut places = Vec::from_iter(lengths().map(|(left, group)| place(group, left)));
-    let mut due = BTreeSet::from_iter(places.iter().copied().zip(0..));
-    let mut by_length = BTreeSet::from_iter(lengths());
-    let total: usize = groups.iter().map(VecDeque::len).sum();
-    let mut merged = VecDeque::with_capacity(total);
-    let mut previous = None;
-    while let Some(&(most, largest)) = by_length.last() {
-        let mut earliest = due.iter().map(|(_, group)| *group);
-        let group = if 2 * most <= total - merged.len() {
-            earliest.find(|group| Some(*group) != previous)
-        } else {
-            // The largest group needs every other place. Beyond that it has to repeat, which costs the same anywhere.
-            earliest.next().filter(|_| previous == Some(largest))
-        };
-        let group = group.unwrap_or(largest);
-        due.remove(&(places[group], group));
-        by_length.remove(&(groups[group].len(), group));
-        merged.extend(groups[group].pop_front());
-        if let left @ 1.. = groups[group].len() {
-            places[group] = place(group, left);
-            due.insert((places[group], group));
-            by_length.insert((left, group));
-        }
-        previous = Some(group);
+/// A song's credit, and its position before the shuffle.
+type Numbered = (Credit, usize);
+
+/// Songs that are to be kept apart. A group of n divides the order into n equal parts, and is due at a random place in each.
+struct Group<'a> {
+    size: usize,
+    /// The songs that have no place yet.
+    rest: &'a [Numbered],
+    due_at: u64,
+}
+
+impl Group<'_> {
+    fn draw_place(&mut self, random: &mut Random) -> u64 {
+        let part = (self.size - self.rest.len()) as u64;
+        self.due_at = (part << 32 | random.bits() >> 32) / self.size as u64;
+        self.due_at
     }
-    merged
+}
+
+/// Mixes the groups of neighbours that `are_alike`, keeping the order within each. A group follows itself only if it outnumbers all others
+/// together.
+fn interleave(
+    songs: &mut [Numbered],
+    are_alike: fn(&Numbered, &Numbered) -> bool,
+    random: &mut Random,
+) {
+    if songs.len() == 1 {
+        random.bits(); // every song draws one number
+        return;
+    }
+    let sorted = songs.to_vec();
+    let mut groups = Vec::from_iter(sorted.chunk_by(are_alike).map(|rest| Group {
+        size: rest.len(),
+        rest,
+        due_at: 0,
+    }));
+    let places = groups.iter_mut().map(|group| group.draw_place(random));
+    let mut due = BTreeSet::from_iter(places.zip(0..));
+    // A length in this heap is brought up to date only when it claims the majority.
+    let sizes = groups.iter().map(|group| group.size).zip(0..);
+    let mut by_length = BinaryHeap::from_iter(sizes.filter(|(size, _)| *size > 1));
+    let mut previous = None;
+    for (song, left) in songs.iter_mut().zip((1..=sorted.len()).rev()) {
+        while let Some(mut longest) = by_length.peek_mut()
+            && 2 * longest.0 > left
+            && longest.0 > groups[longest.1].rest.len()
+        {
+            longest.0 = groups[longest.1].rest.len();
+        }
+        let mut earliest = due.iter().map(|(_, group)| *group);
+        // A majority needs every other place. Beyond that it has to repeat, which costs the same anywhere.
+        let next = match by_length.peek().filter(|(length, _)| 2 * length > left) {
+            Some((_, majority)) if previous == Some(*majority) => earliest.next(),
+            Some((_, majority)) => Some(*majority),
+            None => earliest.find(|group| Some(*group) != previous),
+        };
+        let Some(at) = next.or(previous) else { return };
+        let group = &mut groups[at];
+        due.remove(&(group.due_at, at));
+        *song = group.rest[0];
+        group.rest = &group.rest[1..];
+        if !group.rest.is_empty() {
+            due.insert((group.draw_place(random), at));
+        }
+        previous = Some(at);
+    }
 }
 
 /// Moves the earliest song to the front that leaves fewer repetitions there and in its old place.
@@ -196,6 +228,29 @@ mod tests {
             let songs = [0, 0, 0, 1, 1, 2, 3].map(|song| (song, 7));
             let order = shuffle(songs.into(), credit, Some(credit(&(0, 7))), seed);
             prop_assert!(order[0].0 != 0 && order.windows(2).all(|two| two[0] != two[1]));
+        }
+    }
+
+    #[test]
+    fn seed_in_a_stored_queue_keeps_its_order() {
+        for (artists, expected) in [
+            (
+                24,
+                "12 17 1 7 11 16 18 2 19 6 0 3 15 14 21 10 9 20 22 23 4 8 13 5",
+            ),
+            (
+                5,
+                "18 11 10 9 5 3 4 16 2 0 6 12 7 19 14 1 13 8 23 22 20 17 15 21",
+            ),
+            (
+                2,
+                "18 17 2 3 14 19 6 1 0 15 4 11 10 23 12 7 13 22 21 16 5 8 9 20",
+            ),
+        ] {
+            let song = |at: &u64| credit(&(at % 20, (at % 20 % artists).min(at % 20 % 7)));
+            let order = shuffle(Vec::from_iter(0..24), song, Some(song(&0)), 119);
+            let order = Vec::from_iter(order.iter().map(u64::to_string));
+            assert_eq!(order.join(" "), expected);
         }
     }
 

@@ -2,12 +2,13 @@
 //!
 //! They distinguish "removed" from "never added", which both a merge after a partition and a restarted sender need to do.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use minicbor::{Decode, Encode};
 
 use super::MAX_ENTRIES;
 use super::entry::{Entry, EntryId, ListId, SourceId, Turn};
+use super::id_map::IdMap;
 
 /// An entry that has left the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
@@ -72,7 +73,7 @@ impl Tombstone {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tombstones {
     oldest_first: VecDeque<Tombstone>,
-    causes: BTreeMap<EntryId, Cause>,
+    causes: IdMap<Cause>,
 }
 
 impl Tombstones {

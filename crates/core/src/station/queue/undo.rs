@@ -6,7 +6,11 @@
 use std::collections::BTreeSet;
 
 use super::history::{EditKind, MAX_EDITS, Playback, Removed};
-use super::{Entry, EntryId, Packets, Pause, Place, Queue, SharedEntry, Turn, Undo, Undone};
+use super::list::Key;
+use super::{
+    Entry, EntryId, Label, MAX_ENTRIES, Packets, Pause, Place, Queue, SharedEntry, Turn, Undo,
+    Undone,
+};
 use lanradio_wire::command::Repeat;
 
 impl Undo {
@@ -59,8 +63,12 @@ impl Queue {
                 // Each removal refers to the neighbours that the earlier ones have left.
                 songs.reverse();
             }
-            for song in &songs {
-                self.restore_song(song, self.former_place(song), undo, &mut undone);
+            let were_neighbours = |song: &Removed, next: &Removed| {
+                edit.kind == EditKind::Clear && next.previous == Some(song.entry.id)
+            };
+            for run in songs.chunk_by_mut(were_neighbours) {
+                let place = self.former_place(&run[0]);
+                self.restore_songs(run, place, undo, &mut undone);
             }
         }
         self.state.interlude = edit.interlude.or(self.state.interlude);
@@ -70,7 +78,7 @@ impl Queue {
     /// Puts a replaced queue back after the cursor. Wishes, and songs that were added since, stay.
     fn revert(
         &mut self,
-        songs: Vec<Removed>,
+        mut songs: Vec<Removed>,
         playback: Playback,
         undo: &Undo,
         undone: &mut Undone,
@@ -79,22 +87,14 @@ impl Queue {
         let location = |entry: &Entry| Some(entry.source?.location());
         let wished = wishes.iter().filter_map(|wish| location(self.get(*wish)?));
         let wished = BTreeSet::from_iter(wished);
-        let is_wished_again = |song: &&Removed| {
+        let is_wished_again = |song: &Removed| {
             song.entry.intent.wisher.is_some()
                 && song.turn == Turn::Once
                 && playback.cue.is_none_or(|(id, _)| id != song.entry.id)
                 && location(&song.entry).is_some_and(|location| wished.contains(&location))
         };
-        let mut place = Place::Next;
-        let mut repeat = Repeat::Off;
-        for song in songs.iter().filter(|song| !is_wished_again(song)) {
-            if let Some(id) = self.restore_song(song, place, undo, undone) {
-                place = Place::After(id);
-                if song.turn == Turn::Looped {
-                    repeat = Repeat::All;
-                }
-            }
-        }
+        songs.retain(|song| !is_wished_again(song));
+        let repeat = self.restore_songs(&mut songs, Place::Next, undo, undone);
         if let Some((id, frame)) = playback.cue
             && let Some(song) = self.get(id.restored()).cloned()
         {
@@ -103,48 +103,68 @@ impl Queue {
             self.cue(song.id, song.expected_frames().map_or(0, |_| frame));
             undone.cued = Some(song.id);
         }
-        if place != Place::Next {
+        if let Some(repeat) = repeat {
             self.set_repeat(repeat, undone.operation);
             self.state.repeats_one = playback.repeats_one;
             self.state.pause = playback.is_paused.then_some(Pause::User);
         }
     }
 
-    /// Adds a song again, and returns its new id. It is skipped if nothing could supply it, or the queue is full.
-    fn restore_song(
+    /// Adds songs again, one after the other, and returns the repeat mode that they ask for; `None` if none has returned. A song is skipped
+    /// if nothing could supply it, or the queue is full.
+    fn restore_songs(
         &mut self,
-        song: &Removed,
+        songs: &mut [Removed],
         place: Place,
         undo: &Undo,
         undone: &mut Undone,
-    ) -> Option<EntryId> {
-        let old = &song.entry;
-        let id = old.id.restored();
-        if self.knows(id) {
-            return None;
+    ) -> Option<Repeat> {
+        let mut entries = Vec::new();
+        let mut repeat = Repeat::Off;
+        for song in songs {
+            if self.knows(song.entry.id.restored()) {
+                continue;
+            }
+            if !undo.can_restore(&song.entry) || self.len() + entries.len() >= MAX_ENTRIES {
+                undone.skipped += 1;
+                continue;
+            }
+            if song.turn == Turn::Looped {
+                repeat = Repeat::All;
+            }
+            entries.push(self.renew(song, undo, undone.operation));
         }
-        if !undo.can_restore(old) || self.is_full() {
-            undone.skipped += 1;
-            return None;
+        let mut entries = entries.into_iter();
+        let mut first = entries.next()?;
+        self.insert(&mut first, place, undone.operation);
+        if repeat == Repeat::All {
+            self.begin_loop(undone.operation);
         }
+        let key = self.main.key(first.id).unwrap_or(Key::MAX);
+        self.main.insert_after(key, entries);
+        Some(repeat)
+    }
+
+    /// Turns a removed song into the entry as which it returns. Doing so in place saves copying a long list.
+    fn renew(&self, song: &mut Removed, undo: &Undo, number: u64) -> SharedEntry {
+        let old = song.entry.make_mut();
         let stays = undo.owners.contains(&old.owner);
         let mut entry = Entry {
             // Without its list, a song is a pick, which any node with the library can adopt.
             list: old.list.filter(|_| stays && !self.is_cleared(old)),
             source: old.source,
             intent: old.intent,
-            ..Entry::new(id, old.owner, song.turn, &old.label)
+            label: std::mem::take(&mut old.label),
+            added: number,
+            ..Entry::new(old.id.restored(), old.owner, song.turn, &Label::default())
         };
-        if let Some(packets) = old.packets.as_ref().filter(|_| undo.held.contains(&old.id)) {
+        if let Some(mut packets) = old.packets.take().filter(|_| undo.held.contains(&old.id)) {
+            packets.encoder = Packets::NO_ENCODER;
             entry.encoding = old.encoding;
-            entry.packets = Some(Box::new(Packets {
-                encoder: Packets::NO_ENCODER,
-                ..Packets::clone(packets)
-            }));
+            entry.packets = Some(packets);
         }
-
-        self.insert(&mut entry.into(), place, undone.operation);
-        Some(id)
+        *old = entry;
+        song.entry.clone()
     }
 
     /// The place next to a former neighbour, which may itself have been removed and restored since.

@@ -10,7 +10,7 @@ use super::station::node::{Config, Event, Fetch, Frames, Node, NodeOutput};
 use super::station::queue::{EntryId, Finished, Label, Place, SourceId, Turn};
 use super::station::random::Random;
 use super::station::supplier::{EncoderEvent, NewSong};
-use lanradio_wire::command::{Change, Repeat};
+use lanradio_wire::command::{Change, Repeat, UndoTarget};
 use lanradio_wire::control::Message;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, StationId, TrackId};
@@ -32,6 +32,7 @@ pub(crate) enum Edit {
     Repeat,
     Shuffle,
     Clear,
+    Undo,
 }
 
 /// The encodings, all of which both nodes hold.
@@ -122,6 +123,10 @@ impl Pair {
             Edit::Repeat => Ok(Change::Repeat(Repeat::All)),
             Edit::Shuffle => Ok(Change::Shuffle),
             Edit::Clear => Ok(Change::Clear),
+            Edit::Undo => Ok(Change::Undo {
+                target: UndoTarget::Latest(None),
+                in_library: false,
+            }),
         };
         let added = match change {
             Ok(change) => {
