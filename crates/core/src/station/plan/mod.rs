@@ -166,6 +166,9 @@ impl Plan {
     /// Makes this the plan of a new leader, which numbers its operations as `author`. The name is kept if its digest still matches, so that
     /// the standbys can cover for the new leader from its first frame on.
     pub fn take_over(&mut self, author: u64) {
+        if self.origin == Origin::Partial {
+            self.queue.mark_partial();
+        }
         self.queue.claim(author);
         self.origin = Origin::Complete;
         self.published = self.matches_name().then(|| Content::of(self));

@@ -17,6 +17,19 @@ impl Queue {
         let mut place = Place::End;
         let mut played = Vec::new();
         let is_known = |entry: &Entry| other.knows(entry.id);
+        // Whether a song repeats must not depend on when it is added.
+        let turn_of = |entry: &Entry| {
+            if !self.repeats(entry) {
+                Turn::Once
+            } else if other.is_looped() {
+                Turn::Looped
+            } else {
+                entry.turn
+            }
+        };
+        let was_to_be_loaded = |entry: &Entry| {
+            (1..=other.state.partial_at).contains(&entry.added) && entry.turn != Turn::Fallback
+        };
         for entry in self.entries().rev() {
             if is_known(entry) {
                 // Missing entries go before their next known neighbour. One-offs do not (see below), since it may be a whole lap away in
@@ -26,15 +39,10 @@ impl Queue {
                 } else {
                     place
                 };
+            } else if was_to_be_loaded(entry) && self.is_upcoming(entry.id) {
+                continue;
             } else if self.is_upcoming(entry.id) || is_on_air(entry.id) {
-                // Whether it repeats must not depend on when it is added.
-                let turn = if !self.repeats(entry) {
-                    Turn::Once
-                } else if other.is_looped() {
-                    Turn::Looped
-                } else {
-                    entry.turn
-                };
+                let turn = turn_of(entry);
                 let is_one_off = other.is_looped() && turn == Turn::Once;
                 let place = if is_one_off { Place::End } else { place };
                 additions.push((with_turn(entry, turn), place));
@@ -44,6 +52,14 @@ impl Queue {
             }
         }
         additions.reverse();
+        // What a leader had not loaded when it took over is the rest of its list, so its `clear` or replacement covers that too.
+        let mut place = Place::End;
+        for entry in self.upcoming().filter(|entry| was_to_be_loaded(entry)) {
+            if !is_known(entry) {
+                additions.push((with_turn(entry, turn_of(entry)), place));
+            }
+            place = Place::Continuing(entry.id);
+        }
         let fallback = self.fallback_entries().filter(|entry| !is_known(entry));
         additions.extend(fallback.map(|entry| (entry.clone(), Place::End)));
         additions.append(&mut played);

@@ -147,6 +147,11 @@ impl Queue {
         self.log = Log::starting_at(Stamp { author: 0, number });
     }
 
+    /// Records that a leader takes over although it has loaded only this part of the queue. Call it before [`Queue::claim`].
+    pub fn mark_partial(&mut self) {
+        self.state.partial_at = self.stamp().number;
+    }
+
     /// Gives a queue that no leader has numbered a history of its own, so that followers can ask for the operations after it.
     pub fn claim(&mut self, author: u64) {
         let Stamp {

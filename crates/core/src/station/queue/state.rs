@@ -103,6 +103,10 @@ pub struct State {
     /// The results of the latest undos, oldest first.
     #[n(18)]
     pub undone: VecDeque<Undone>,
+    /// The number of the operation after which a leader last took over with only a part of the queue; 0 if none has.
+    #[n(19)]
+    #[cbor(default)]
+    pub partial_at: u64,
 }
 
 /// Defines which entries a loop repeats, by the numbers of the operations that added them. Switching repeat on thus changes no entry.

@@ -10,6 +10,7 @@ use crate::station;
 use crate::station::plan::{Origin, Plan};
 use crate::station::plan_error::{MAX_PLAN_BYTES, PlanError};
 use crate::station::queue::{Entry, EntryId, Label, Op, Place, Stamp, Turn};
+use lanradio_wire::command::Repeat;
 use lanradio_wire::time::Instant;
 use lanradio_wire::{FrameIndex, NodeId, PlanDigest, Term};
 use pair::{Edit, Pair, ROUND};
@@ -245,6 +246,44 @@ fn a_node_that_takes_over_with_one_page_has_a_history_of_its_own() {
 }
 
 #[test]
+fn clear_by_a_leader_with_one_page_covers_the_songs_that_it_had_not_loaded() {
+    for (repeat, parts_before_clear) in [Repeat::Off, Repeat::All]
+        .into_iter()
+        .flat_map(|repeat| [(repeat, 0), (repeat, 1)])
+    {
+        let mut old = Replica::leader(3_500);
+        old.edit(Op::Repeat(repeat));
+        old.edit(Op::Cue(id(700), 0));
+        let mut whole = Replica::following(&mut old);
+        let mut new = Replica::default();
+        new.fetch(&mut old);
+        // This song was added on the other side of a partition, which no `clear` here is meant for.
+        old.edit(add(9_000..9_001));
+        whole.catch_up(&mut old);
+        new.take_over(2);
+        whole.catch_up(&mut new);
+        let displaced = whole.sync.poll_displaced(&whole.plan).unwrap().queue;
+        let missing = displaced.additions_missing_from(whole.plan.queue(), |_| false);
+        let (other, unloaded): (Vec<_>, Vec<_>) = missing
+            .into_iter()
+            .filter(|(_, place)| *place != Place::Played)
+            .partition(|(entry, _)| entry.id == id(9_000));
+        for (number, part) in unloaded.chunks(500).chain([&other[..]]).enumerate() {
+            if number == parts_before_clear {
+                new.edit(Op::Clear {
+                    kept: Some(id(700)),
+                    command: 1,
+                });
+            }
+            let entries = part.iter().map(|(entry, _)| entry.clone());
+            new.edit(Op::Add(entries.collect(), part[0].1));
+        }
+        let upcoming = new.plan.queue().upcoming().map(|entry| entry.id);
+        assert_eq!(Vec::from_iter(upcoming), [id(700), id(9_000)], "{repeat:?}");
+    }
+}
+
+#[test]
 fn a_follower_that_is_ahead_of_its_new_leader_keeps_its_edits_for_a_merge() {
     let mut old = Replica::leader(2_500);
     let mut new = Replica::following(&mut old);
@@ -330,7 +369,9 @@ fn a_response_that_is_cut_off_too_long_or_about_another_plan_is_rejected() {
 fn the_bytes_of_an_edit_do_not_grow_with_the_queue() {
     let [short, long] = [1_000, 20_000].map(|count| {
         let mut pair = Pair::new(count);
-        let edits = ROUND.into_iter().chain([Edit::Shuffle, Edit::Clear]);
+        let edits = ROUND
+            .into_iter()
+            .chain([Edit::Shuffle, Edit::Clear, Edit::Undo]);
         Vec::from_iter(edits.map(|edit| {
             pair.settle();
             (edit, pair.edit(edit))
