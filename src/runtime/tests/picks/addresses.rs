@@ -5,6 +5,7 @@ use super::super::{flags, looped};
 use super::{JAZZ, is_playing, on_air, rooms, save_radio};
 use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::request::Stop;
+use crate::sources::upload::uploads::Place;
 use lanradio_core::site::{Edit, Radio, SavedEdit};
 use lanradio_wire::command::Change;
 
@@ -157,4 +158,16 @@ fn radio_does_not_keep_the_radio_that_it_interrupts() {
     world.run(5.0);
     let queue = world.queue(hall);
     assert!(queue["total"] == 2 && queue["waiting"] == 0, "{queue}");
+}
+
+#[test]
+fn standby_copies_a_song_that_waits_behind_a_radio() {
+    let (mut world, hall, _) = rooms(60);
+    let radio = save_radio(&mut world);
+    world.enqueue(hall, radio).unwrap();
+    world.run(5.0);
+    let asked_at = world.now;
+    let upload = world.upload(hall, "wish", Some(120), Place::End);
+    assert_eq!(upload.lines[1]["safe_on"], 1);
+    assert!(world.now.since(asked_at).as_secs() < 5);
 }

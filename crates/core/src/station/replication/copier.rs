@@ -289,8 +289,12 @@ impl Copier {
         };
         let other = match first.filter(|first| self.last == Some(first.asset)) {
             Some(first) if is_voice(&first) => all.find(|other| !is_voice(other)),
-            // A growing asset always lacks packets, so it alternates with the others once its next seconds are held.
-            Some(first) if first.is_growing && has_enough(plan, wanted, frames) => {
+            // A growing asset always lacks packets, so it alternates with the others once its next seconds are held. A radio may never be
+            // that far ahead.
+            Some(first)
+                if first.is_growing
+                    && (has_enough(plan, wanted, frames) || self.has_caught_up(plan, first)) =>
+            {
                 all.find(|other| !other.is_growing).or_else(behind)
             }
             _ => None,
@@ -301,6 +305,15 @@ impl Copier {
             return next;
         }
         self.missing_lost(plan, peers, frames)
+    }
+
+    /// Whether this is the next packet of a radio, and a node that was asked for it did not have it yet.
+    fn has_caught_up(&self, plan: &Plan, missing: Missing) -> bool {
+        let failures = self.failures.get(&missing.asset);
+        failures.is_some_and(|known| known.missing == missing)
+            && plan
+                .entry_of(missing.asset)
+                .is_some_and(|song| song.is_radio())
     }
 
     /// The first missing artwork. Artwork is fetched once the next seconds of its song, and of all earlier songs, are held.
