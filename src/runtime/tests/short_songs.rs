@@ -67,3 +67,23 @@ fn follower_learns_that_its_songs_are_copied_although_commands_keep_coming() {
     );
     assert_eq!(world[sender].warnings(), [""; 0]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn song_that_is_put_before_enough_encoded_ones_plays_without_a_gap_after_it() {
+    let mut world = World::new();
+    let room = world.listen("room", &flags());
+    let owner = owner_of(&mut world, 150);
+    world.run(10.0);
+    let (began, heard) = (world.now, world[room].output().audible);
+    world.pick(owner, &["s149"], When::Next);
+    world.run(8.0);
+    let due = world.now.since(began).as_millis() as usize / 20;
+    let heard = world[room].output().audible - heard;
+    assert!(
+        heard + 2 >= due,
+        "{heard} of {due}: {:?}",
+        world[room].runs()
+    );
+    assert!(world[room].songs().contains(&"s149"));
+}

@@ -228,6 +228,15 @@ impl MusicSource {
             return Ok(());
         }
         if has_enough && !self.is_urgent {
+            // A song cannot end while its encoder waits, and one that was put in early would stop the music before this job is due.
+            let is_early = |at: &usize| {
+                let encoding = self.encoders[*at].encoding();
+                let end = encoding.and_then(|encoding| node.ready_to(encoding, &member.frames));
+                end.is_some_and(|end| end < ready / 2)
+            };
+            if let Some(at) = waiting.filter(is_early) {
+                self.finish(at, member);
+            }
             return Ok(());
         }
         // What an address serves may have changed since it was stored.

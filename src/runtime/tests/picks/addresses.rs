@@ -7,6 +7,7 @@ use crate::features::library::request::{Choice, Enqueue, When};
 use crate::features::station::request::Stop;
 use crate::sources::upload::uploads::Place;
 use lanradio_core::site::{Edit, Radio, SavedEdit};
+use lanradio_core::station::queue;
 use lanradio_wire::command::Change;
 
 fn address(address: &str, when: When) -> Enqueue {
@@ -167,7 +168,7 @@ fn standby_copies_a_song_that_waits_behind_a_radio() {
     world.enqueue(hall, radio).unwrap();
     world.run(5.0);
     let asked_at = world.now;
-    let upload = world.upload(hall, "wish", Some(120), Place::End);
+    let upload = world.upload(hall, "wish", Some(120), Place::Queue(queue::Place::End));
     assert_eq!(upload.lines[1]["safe_on"], 1);
     assert!(world.now.since(asked_at).as_secs() < 5);
 }
