@@ -104,7 +104,7 @@ impl MpegTrack {
         let granules = granules.map_err(|error| error.to_string())?;
         self.reservoir = (begin + data.len()).min(MAX_RESERVOIR);
         let channels = planes.len();
-        let mut samples = Vec::new();
+        let mut samples: Vec<f32> = Vec::new();
         for mut granule in granules {
             correct_mid_side(&header, &mut granule);
             let GranuleWork { side, spectrum } = &mut granule;
@@ -112,7 +112,7 @@ impl MpegTrack {
                 .granule_to_pcm(side, spectrum, channels, &mut samples);
         }
         for (channel, plane) in planes.iter_mut().enumerate() {
-            plane.extend(samples.iter().skip(channel).step_by(channels));
+            plane.extend(samples.chunks_exact(channels).map(|frame| frame[channel]));
         }
         Ok(())
     }

@@ -1,8 +1,7 @@
 //! Loudness meters for interleaved stereo, after ITU-R BS.1770.
 
-use ebur128::{EbuR128, Mode};
-
 use super::level::{Level, peak_of};
+use super::weighting::Weighting;
 use crate::SAMPLE_RATE;
 
 /// The length of a block of running sound. Measuring every sample would add an eighth to the cost of encoding.
@@ -13,10 +12,19 @@ const INTERVAL_MS: u32 = 97;
 const SILENCE_LUFS: f64 = -60.0;
 /// Parts that are this far below the mean, in LU, do not count towards the loudness.
 const GATE_LU: f64 = 10.0;
+/// Quieter blocks never count.
+const ABSOLUTE_GATE_LUFS: f64 = -70.0;
+/// A gating block begins at each step, and lasts this many steps.
+const STEP_MS: u32 = 100;
+const STEPS_PER_BLOCK: usize = 4;
+/// The gain of the weighting at 1 kHz, in dB, which a loudness leaves out.
+const REFERENCE_DB: f64 = 0.691;
 
-/// Measures the integrated loudness and the peak, in constant memory.
+/// Measures the integrated loudness and the peak of a limited amount of sound.
 pub(crate) struct Meter {
-    loudness: Option<EbuR128>,
+    meter: BlockMeter,
+    /// The loudness of each step so far.
+    steps: Vec<f64>,
     peak: f32,
 }
 
@@ -24,7 +32,8 @@ impl Meter {
     /// A meter for samples at `rate` Hz.
     pub(crate) fn new(rate: u32) -> Meter {
         Meter {
-            loudness: stereo_meter(rate, Mode::I | Mode::HISTOGRAM),
+            meter: BlockMeter::at_rate(rate, STEP_MS, STEP_MS),
+            steps: Vec::new(),
             peak: 0.0,
         }
     }
@@ -32,56 +41,65 @@ impl Meter {
     /// Adds samples to the measurement.
     pub(crate) fn add(&mut self, samples: &[f32]) {
         self.peak = self.peak.max(peak_of(samples));
-        self.loudness
-            .take_if(|meter| meter.add_frames_f32(samples).inspect_err(report).is_err());
+        self.steps.extend(self.meter.add(samples));
     }
 
     /// The level of all samples so far.
     pub(crate) fn level(&self) -> Level {
-        let meter = self.loudness.as_ref();
-        let lufs = meter.and_then(|meter| meter.loudness_global().ok());
+        let blocks = self.steps.windows(STEPS_PER_BLOCK);
+        let blocks = blocks.filter_map(|steps| mean_loudness(steps.iter().copied()));
+        let audible = blocks.filter(|lufs| *lufs > ABSOLUTE_GATE_LUFS);
         Level {
-            lufs: lufs.filter(|lufs| lufs.is_finite()),
+            lufs: gated_loudness(audible.map(|lufs| (lufs, 1.0))),
             peak: Some(self.peak),
         }
     }
 }
 
-/// Measures the loudness of short blocks at regular intervals, at 48 kHz.
+/// Measures the loudness of short blocks at regular intervals.
 pub(super) struct BlockMeter {
-    filter: Option<EbuR128>,
-    block_ms: u32,
-    interval_ms: u32,
-    /// Values of the current interval so far.
+    weighting: Weighting,
+    block_pairs: usize,
+    interval_pairs: usize,
+    /// The pairs of samples in the current interval so far, and the energy of those in its block.
     position: usize,
+    energy: f64,
 }
 
 impl BlockMeter {
-    /// A meter for the first `block_ms` of every `interval_ms`. A block lasts at most 400 ms.
+    /// A meter for the first `block_ms` of every `interval_ms`, at 48 kHz.
     pub(super) fn new(block_ms: u32, interval_ms: u32) -> BlockMeter {
+        BlockMeter::at_rate(SAMPLE_RATE, block_ms, interval_ms)
+    }
+
+    fn at_rate(rate: u32, block_ms: u32, interval_ms: u32) -> BlockMeter {
+        let pairs = |ms: u32| (u64::from(rate) * u64::from(ms) / 1_000).max(1) as usize;
         BlockMeter {
-            filter: stereo_meter(SAMPLE_RATE, Mode::M),
-            block_ms,
-            interval_ms,
+            weighting: Weighting::new(rate),
+            block_pairs: pairs(block_ms),
+            interval_pairs: pairs(interval_ms),
             position: 0,
+            energy: 0.0,
         }
     }
 
     /// Adds samples, and returns the loudness in LUFS of each block that they complete. Silence is minus infinity.
-    pub(super) fn add(&mut self, mut samples: &[f32]) -> Vec<f64> {
-        let values = |ms: u32| (2 * SAMPLE_RATE / 1_000 * ms) as usize;
-        let (block, interval) = (values(self.block_ms), values(self.interval_ms));
+    pub(super) fn add(&mut self, samples: &[f32]) -> Vec<f64> {
+        let (block, interval) = (self.block_pairs, self.interval_pairs);
+        let mut pairs = samples.as_chunks().0;
         let mut blocks = Vec::new();
-        while let Some(filter) = &mut self.filter
-            && !samples.is_empty()
-        {
+        while !pairs.is_empty() {
             let is_measured = self.position < block;
             let left = if is_measured { block } else { interval } - self.position;
-            let (part, rest) = samples.split_at(samples.len().min(left));
-            if is_measured && filter.add_frames_f32(part).is_ok() && part.len() == left {
-                blocks.extend(filter.loudness_window(self.block_ms));
+            let (part, rest) = pairs.split_at(pairs.len().min(left));
+            if is_measured {
+                self.energy += self.weighting.energy_of(part);
+                if part.len() == left {
+                    let power = std::mem::take(&mut self.energy) / block as f64;
+                    blocks.push(loudness(power) - REFERENCE_DB);
+                }
             }
-            samples = rest;
+            pairs = rest;
             self.position = (self.position + part.len()) % interval;
         }
         blocks
@@ -102,15 +120,6 @@ impl SoundMeter {
         blocks.retain(|lufs| *lufs > SILENCE_LUFS);
         blocks
     }
-}
-
-fn stereo_meter(rate: u32, mode: Mode) -> Option<EbuR128> {
-    EbuR128::new(2, rate, mode).inspect_err(report).ok()
-}
-
-/// Logs the failure of a meter. The sound still plays, so no command fails.
-fn report(error: &ebur128::Error) {
-    tracing::warn!("cannot measure the loudness, so this sound is not levelled: {error}");
 }
 
 /// Converts a loudness to a power, which can be averaged.
@@ -139,4 +148,49 @@ pub(super) fn mean_loudness(blocks: impl IntoIterator<Item = f64>) -> Option<f64
     let add = |(sum, count), lufs| (sum + power(lufs), count + 1.0);
     let (sum, count) = blocks.into_iter().fold((0.0, 0.0), add);
     (count > 0.0).then(|| loudness(sum / count))
+}
+
+#[cfg(test)]
+mod tests {
+    use ebur128::{EbuR128, Mode};
+
+    use super::super::tests::{noise, silence, tone};
+    use super::*;
+
+    #[test]
+    fn loudness_is_that_of_a_reference_meter_at_every_rate() {
+        let one_sided = |samples: Vec<f32>| {
+            let pairs = samples.as_chunks::<2>().0.iter();
+            Vec::from_iter(pairs.flat_map(|[left, _]| [*left, 0.0]))
+        };
+        let hum = Vec::from_iter((0..200_000).map(|n| 0.3 * ((n / 2) as f32 / 200.0).sin()));
+        let sounds = [
+            tone(2.0, -23.0),
+            hum,
+            one_sided(noise(2.0, -6.0)),
+            [noise(2.0, -12.0), tone(2.0, -50.0), silence(1.0)].concat(),
+            [tone(2.0, -65.0), tone(2.0, -73.0)].concat(),
+        ];
+        for rate in [8_000, 44_100, 48_000, 192_000] {
+            for (kind, sound) in sounds.iter().enumerate() {
+                let mut reference = EbuR128::new(2, rate, Mode::I).unwrap();
+                reference.add_frames_f32(sound).unwrap();
+                let mut meter = Meter::new(rate);
+                for packet in sound.chunks(2_304) {
+                    meter.add(packet);
+                }
+                let error = meter.level().lufs.unwrap() - reference.loudness_global().unwrap();
+                assert!(error.abs() < 0.001, "sound {kind} at {rate} Hz: {error}");
+            }
+        }
+    }
+
+    #[test]
+    fn silence_and_less_than_a_block_have_no_loudness() {
+        for sound in [silence(1.0), tone(1.0, -75.0), tone(0.39, -10.0)] {
+            let mut meter = Meter::new(SAMPLE_RATE);
+            meter.add(&sound);
+            assert_eq!(meter.level().lufs, None);
+        }
+    }
 }

@@ -11,6 +11,7 @@ mod microphone;
 mod song;
 pub(crate) mod speech;
 mod stream;
+mod weighting;
 
 use level::{CEILING, Level};
 use limiter::Limiter;
