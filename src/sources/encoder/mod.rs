@@ -14,6 +14,7 @@ pub(crate) mod hosting;
 mod opening;
 mod radio;
 mod remote;
+mod surveys;
 
 use std::path::Path;
 

@@ -4,6 +4,7 @@ use std::io::Cursor;
 use std::path::Path;
 use std::time::Duration;
 
+use super::surveys::{SURVEYS, Subject};
 use super::{Encoding, album_level, is_stdin};
 use crate::sources::album::place_of_file;
 use crate::sources::ffmpeg::{self, OpenError, Trust};
@@ -60,9 +61,7 @@ impl Encoding {
         let mut source = open_from(file, trust_in(item), start.unwrap_or_default())?;
         let reopen = || (!is_stdin(&item.path)).then(|| open_whole(file, item).ok())?;
         if self.levels {
-            level(&mut source, queued, item.part.is_some(), || {
-                reopen()?.surveyed()
-            });
+            level(&mut source, queued, item, || reopen()?.surveyed());
         }
         if let Some(part) = part {
             source.limit_to(part.start, part.end);
@@ -75,8 +74,10 @@ impl Encoding {
     }
 }
 
-/// Normalises the `source` of a queued item. `survey` measures its file, which holds a whole album if the item `is_part` of it.
-fn level(source: &mut Source, item: &Item, is_part: bool, survey: impl FnOnce() -> Option<Survey>) {
+/// Normalises the `source` of a queued item. `survey` measures the file that was `found` for it, which holds a whole album if the item is
+/// a part.
+fn level(source: &mut Source, item: &Item, found: &Item, survey: impl FnOnce() -> Option<Survey>) {
+    let is_part = found.part.is_some();
     let is_in_album = item.is_in_album || item.may_be_in_album && source.album_gain_db().is_some();
     let album = source.all_tags().album.clone();
     let place = place_of_file(&item.path, source);
@@ -94,7 +95,16 @@ fn level(source: &mut Source, item: &Item, is_part: bool, survey: impl FnOnce() 
         Some(lookup) => lookup.0.survey_album(max_tracks),
         None => album_level::survey_folder(&item.path, max_tracks, open_track),
     };
-    source.even_out_by(is_in_album || is_part, || survey_album().or_else(survey));
+    let is_album = is_in_album || is_part;
+    let subject = Subject {
+        file: found.path.clone(),
+        samples: source.known_samples(),
+        is_album,
+    };
+    let measure = || survey_album().or_else(survey);
+    source.even_out_by(is_album, || {
+        SURVEYS.of(subject, item.first_frame > 0, measure)
+    });
     if let Some(gain_cdb) = item.opening_gain_cdb.filter(|_| item.first_frame == 0) {
         source.begin_at_gain(f64::from(gain_cdb) / 100.0);
     }
