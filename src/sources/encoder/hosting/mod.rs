@@ -24,6 +24,8 @@ const MAX_MESSAGES: usize = 250;
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long it then waits for more, so that a slow encoder does not cost a request for each packet.
 const GATHER_FOR: Duration = Duration::from_millis(100);
+/// That wait starts short and grows by this much with each request, because the rooms may be waiting for the first packets.
+const GATHER_STEP: Duration = Duration::from_millis(4);
 /// The most requests that wait for one encoder.
 const MAX_WAITING: usize = 4;
 
@@ -82,6 +84,7 @@ fn serve(requests: &Receiver<Exchange>, item_of: impl Fn(SongId) -> Option<Item>
         })
     };
     let mut encoder = None;
+    let mut gather_for = Duration::ZERO;
     let (mut answered, mut response) = (0, Vec::new());
     loop {
         let (Request { number, order }, to) = requests.recv_timeout(IDLE_TIMEOUT).ok()?;
@@ -119,14 +122,15 @@ fn serve(requests: &Receiver<Exchange>, item_of: impl Fn(SongId) -> Option<Item>
         }
         if number > answered {
             answered = number;
-            response = postcard::to_vec(&gather(encoder.as_ref()?)).ok()?;
+            gather_for = GATHER_FOR.min(gather_for + GATHER_STEP);
+            response = postcard::to_vec(&gather(encoder.as_ref()?, gather_for)).ok()?;
         }
         // The node repeats a request that it has given up.
         let _ = to.send(response.clone());
     }
 }
 
-fn gather(encoder: &Encoder) -> Response {
+fn gather(encoder: &Encoder, gather_for: Duration) -> Response {
     let encoded = encoder.encoded();
     let mut messages = match encoded.recv_timeout(POLL_TIMEOUT) {
         Ok(first) => vec![first],
@@ -134,7 +138,7 @@ fn gather(encoder: &Encoder) -> Response {
         Err(RecvTimeoutError::Disconnected) => return None,
     };
     if encoded.len() < MAX_MESSAGES {
-        thread::rest(GATHER_FOR);
+        thread::rest(gather_for);
     }
     messages.extend(encoded.try_iter().take(MAX_MESSAGES - 1));
     Some(messages)
