@@ -1,5 +1,6 @@
 //! Seeks far beyond the part of a song that is encoded.
 
+use super::disk::Frame;
 use super::storage::Card;
 use super::*;
 use crate::features::library::request::When;
@@ -46,6 +47,58 @@ fn seek(world: &mut World, room: Id, frame: u64) {
         "{frame}: {runs:?}"
     );
     world[room].heard.clear();
+}
+
+/// The time from `command` until the room plays a frame that `is_target`.
+fn time_to_sound(
+    world: &mut World,
+    room: Id,
+    command: impl FnOnce(&mut World),
+    is_target: impl Fn(&Frame) -> bool,
+) -> Duration {
+    let began = world.now;
+    world[room].heard.clear();
+    command(world);
+    world.until("the new sound", |world| {
+        world[room].heard.iter().flatten().any(&is_target)
+    });
+    let took = world.now.since(began);
+    world.run(1.0);
+    took
+}
+
+#[test]
+#[ignore = "slow"]
+fn jump_whose_encoder_takes_no_time_is_heard_as_soon_as_a_skip() {
+    for room_flags in [flags(), no_standby()] {
+        let mut world = World::new();
+        let songs = ["first", "second", "hour", "far", "pick"];
+        for (song, seconds) in songs.into_iter().zip([20, 20, 3_600, 3_600, 20]) {
+            world.disk.put(song, seconds);
+        }
+        let leader = world.listen("leader", &flags());
+        world.offer(leader, &songs);
+        world.pick(leader, &songs[..4], When::End);
+        let room = world.listen("room", &room_flags);
+        world.run(5.0);
+        let far = world.song(leader, "far");
+        let mut time = |change, song: &str, first: u64| {
+            let command = |world: &mut World| match change {
+                Some(change) => world.change(leader, change),
+                None => drop(world.pick(leader, &[song], When::Now)),
+            };
+            time_to_sound(&mut world, room, command, |frame| {
+                frame.song == song && frame.number >= first
+            })
+        };
+        let skip = time(Some(Change::Next(None)), "second", 0);
+        let jumps = [
+            time(Some(Change::Play(far)), "far", 0),
+            time(Some(Change::Seek(45 * MINUTE)), "far", 45 * MINUTE),
+            time(None, "pick", 0),
+        ];
+        assert!(jumps.iter().all(|jump| *jump <= skip), "{skip:?} {jumps:?}");
+    }
 }
 
 #[test]

@@ -45,8 +45,8 @@ use batches::Batches;
 pub(crate) use folders::MAX_FALLBACK;
 use lanradio_core::site::Saved;
 use lanradio_core::station::queue::EntryId;
-use lanradio_wire::FRAME;
 use lanradio_wire::time::Instant;
+use lanradio_wire::{FRAME, PlanDigest};
 use listing::Listing;
 use missing::MissingFiles;
 use pace::BackgroundPace;
@@ -89,6 +89,8 @@ pub(crate) struct MusicSource {
     is_urgent: bool,
     /// Since when the rooms have been waiting for a song of this node.
     awaited_since: Option<Instant>,
+    /// The plan at the latest [`MusicSource::feed`].
+    fed_plan: PlanDigest,
     /// Somebody has stopped the command or the station.
     is_stopped: bool,
     /// The node is leaving its station.
@@ -122,6 +124,7 @@ impl MusicSource {
             pace: BackgroundPace::default(),
             is_urgent: false,
             awaited_since: None,
+            fed_plan: PlanDigest::default(),
             is_stopped: false,
             is_leaving: false,
             is_open: false,
@@ -146,6 +149,7 @@ impl MusicSource {
     /// # Errors
     /// If a worker thread cannot be started.
     pub(crate) fn feed(&mut self, member: &mut Member, now: Instant) -> Result<(), AppError> {
+        self.fed_plan = member.engine.node().plan().digest();
         let has_list = self.listing.is_some();
         self.review.advance(member, has_list, self.encoding, now);
         radio::Outage::follow_wait(&mut self.radio_outage, member, now);
@@ -191,6 +195,11 @@ impl MusicSource {
             || !self.encoders.is_empty()
             || member.engine.node().has_to_encode();
         Ok(())
+    }
+
+    /// Whether [`MusicSource::feed`] is due at once, because the plan has changed and the rooms wait for a song of this node.
+    pub(crate) fn is_feed_urgent(&self, member: &Member) -> bool {
+        self.fed_plan != member.engine.node().plan().digest() && self.is_awaited(member)
     }
 
     /// Prepares the node to leave. A pipe or a radio stream may never end, so it is cut off here. All other songs are encoded at once.
@@ -273,13 +282,16 @@ impl MusicSource {
         Err(AppError::Files(text))
     }
 
-    /// Records whether a song of this node is to play as soon as its first second is encoded.
     fn follow_awaited(&mut self, member: &Member, now: Instant) {
+        let since = self.awaited_since.unwrap_or(now);
+        self.awaited_since = self.is_awaited(member).then_some(since);
+    }
+
+    /// Whether a song of this node is to play as soon as its first second is encoded.
+    fn is_awaited(&self, member: &Member) -> bool {
         let node = member.engine.node();
         let mut awaited = node.plan().awaited_songs().filter_map(|id| node.song(id));
-        let is_awaited =
-            self.pending.may_fail() || awaited.any(|song| song.owner == node.config().node);
-        self.awaited_since = is_awaited.then(|| self.awaited_since.unwrap_or(now));
+        self.pending.may_fail() || awaited.any(|song| song.owner == node.config().node)
     }
 
     /// Whether this is a listener that has no song of its own.

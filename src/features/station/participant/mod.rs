@@ -219,6 +219,10 @@ impl Participant {
             self.with_reporter(Reporter::report_when_tuned_in);
         }
         self.member.handle_timeout(now);
+        // The sources come first in a turn, so a song that has just been chosen would otherwise wait for the next one.
+        if self.sources.music.is_feed_urgent(&self.member) {
+            self.handle_sources(now);
+        }
     }
 
     /// The fast path for a steady stream. Returns false if a full turn has to follow.
