@@ -29,8 +29,8 @@ const QUERY_INTERVAL: Duration = Duration::from_millis(100);
 const _: () = assert!(
     (MAX_QUERIES as u128 - 1) * QUERY_INTERVAL.as_millis() >= 2 * STRANGERS_EVERY.as_millis()
 );
-/// How long to wait for other nodes after the first answer.
-const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
+/// How long to wait for other nodes after the first answer, unless all have answered.
+pub(super) const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 /// A node that has been running this long knows all the others, and its document is up to date.
 pub(crate) const SETTLED_MS: u64 = 2_000;
 /// The most nodes that a request is tried on.
@@ -146,8 +146,8 @@ pub(super) fn find_own_nodes(transport: &mut Transport) -> Vec<SocketAddr> {
         .collect()
 }
 
-/// Queries the site up to `queries` times, and returns the beacons by their nodes' HTTP addresses. The search ends soon after a beacon
-/// that `is_enough`, which also gets its sender's IP address.
+/// Queries the site up to `queries` times, and returns the beacons by their nodes' HTTP addresses. After a beacon that `is_enough`,
+/// which also gets its sender's IP address, the search waits only briefly for the other nodes.
 pub(crate) fn find_beacons(
     transport: &mut Transport,
     queries: u32,
@@ -178,10 +178,51 @@ pub(crate) fn find_beacons(
                     found.insert(at_port(message.from, beacon.presence.http_port), beacon);
                 }
             }
+            if has_enough && have_all_answered(&found) {
+                break;
+            }
         }
         if has_enough || transport.system.signals.stop_asked() {
             break;
         }
     }
     found
+}
+
+/// Whether there are as many answers as any of them counts nodes. False if only newcomers have answered, which cannot tell.
+fn have_all_answered(answers: &BTreeMap<SocketAddr, Beacon>) -> bool {
+    let counts = answers.values().map(|beacon| beacon.presence.neighbours);
+    let most = counts.flatten().max();
+    most.is_some_and(|others| answers.len() > usize::from(others))
+}
+
+#[cfg(test)]
+mod tests {
+    use lanradio_core::site::Activity;
+    use lanradio_wire::NodeId;
+
+    use super::super::off_air::tests::{HALL, answer, at, node};
+    use super::*;
+
+    #[test]
+    fn search_is_complete_when_every_node_that_a_settled_one_knows_has_answered() {
+        let is_complete = |answers: &[&Beacon]| {
+            let answers = (1..).zip(answers);
+            let answers = answers.map(|(port, beacon)| ((HALL, port).into(), (*beacon).clone()));
+            have_all_answered(&answers.collect())
+        };
+        let mut hall = node(1, 0, Activity::default());
+        let alone = answer(&mut hall);
+        let newcomer = answer(&mut node(2, 9_990, Activity::default()));
+        let body = Body::Beacon(newcomer.clone());
+        hall.handle_message((HALL, 2).into(), NodeId(2), body, at(10_000))
+            .unwrap();
+        while hall.poll_output().is_some() {}
+        let with_neighbour = answer(&mut hall);
+
+        assert!(is_complete(&[&alone]));
+        assert!(!is_complete(&[&newcomer]));
+        assert!(!is_complete(&[&with_neighbour]));
+        assert!(is_complete(&[&with_neighbour, &newcomer]));
+    }
 }

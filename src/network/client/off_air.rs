@@ -92,20 +92,20 @@ impl OffAirCheck {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use lanradio_core::site::{Activity, Config, Flags, Output, Residence, Site};
     use lanradio_wire::NodeId;
     use lanradio_wire::site::{Body, Playback};
 
-    const HALL: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(192, 0, 2, 1));
+    pub(crate) const HALL: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(192, 0, 2, 1));
 
-    fn at(ms: u64) -> Instant {
+    pub(crate) fn at(ms: u64) -> Instant {
         Instant::default() + Duration::from_millis(ms)
     }
 
     /// A node that has started at `started_ms`, and does `activity`.
-    fn node(process: u64, started_ms: u64, activity: Activity) -> Site {
+    pub(crate) fn node(process: u64, started_ms: u64, activity: Activity) -> Site {
         let config = Config {
             process: NodeId(process),
             residence: Residence::Diskless,
@@ -122,7 +122,7 @@ mod tests {
     }
 
     /// Its answer to a query at 10 s.
-    fn answer(site: &mut Site) -> Beacon {
+    pub(crate) fn answer(site: &mut Site) -> Beacon {
         site.handle_message((HALL, 9).into(), NodeId(99), Body::Query, at(10_000))
             .unwrap();
         let answer = std::iter::from_fn(|| site.poll_output()).find_map(|output| match output {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-use super::find::{find_nodes, find_own_nodes};
+use super::find::{STRAGGLER_TIMEOUT, find_nodes, find_own_nodes};
 use super::{ClientError, CommandClient, Recipient, Request, Response};
 use crate::api::code::ErrorCode;
 use crate::api::command::Command;
@@ -13,6 +13,7 @@ use crate::api::endpoint::{Endpoint, Form, Timeout};
 use crate::base::error::AppError;
 use crate::network::http_client::{FetchError, Stage};
 use lanradio_sys::terminal::sanitize;
+use lanradio_sys::thread;
 use lanradio_wire::keys::Keyring;
 
 /// A request that shows whether a node's own thread is running.
@@ -90,6 +91,16 @@ impl CommandClient<'_> {
     pub(crate) fn keep_to_own_computer(&mut self) -> bool {
         self.nodes = find_own_nodes(self.transport);
         !self.nodes.is_empty()
+    }
+
+    /// Waits for the answers of computers with another passphrase. No node counts those, so the search may have ended before them.
+    pub(crate) fn await_strangers(&mut self) {
+        thread::rest(STRAGGLER_TIMEOUT);
+        let system = &mut self.transport.system;
+        system
+            .sockets
+            .wait(&system.waiter, Some(system.clock.now()));
+        self.transport.drain(|_| {});
     }
 
     /// The site's keys, if it has a passphrase.

@@ -227,6 +227,7 @@ impl Site {
         if is_query {
             beacon.presence.rooms_digest = self.settled_rooms_digest();
             beacon.presence.active_stations = self.active_stations();
+            beacon.presence.neighbours = self.settled_neighbours();
         }
         self.send(Destination::Node(to), Body::Beacon(beacon));
     }

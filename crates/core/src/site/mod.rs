@@ -209,6 +209,7 @@ impl Site {
                 is_streaming: None,
                 expects_leader: None,
                 active_stations: None,
+                neighbours: None,
             },
             flags,
             neighbours: Neighbours::default(),

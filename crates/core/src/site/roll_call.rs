@@ -3,7 +3,8 @@
 //! A node that has been on the network for a while knows the rooms. It answers a query with a digest of them, and the command compares
 //! that with the digest of its own view. A room whose answer is late or lost makes the two differ.
 //!
-//! The same answer says which stations may be on air, which saves a command the wait for a leader that does not exist.
+//! The same answer says which stations may be on air, which saves a command the wait for a leader that does not exist. It also
+//! counts the nodes, so that a search for them can end with the last answer.
 
 use std::time::Duration;
 
@@ -39,6 +40,12 @@ impl Site {
     /// The digest for an answer to a query; `None` while this node is itself new on its network.
     pub(super) fn settled_rooms_digest(&self) -> Option<u64> {
         self.knows_network().then(|| self.rooms_digest())
+    }
+
+    /// The number of other nodes, for an answer to a query; `None` while this node is itself new on its network.
+    pub(super) fn settled_neighbours(&self) -> Option<u16> {
+        let count = u16::try_from(self.all_neighbours().count()).ok();
+        count.filter(|_| self.knows_network())
     }
 
     /// The stations that are on air or may soon be, for an answer to a query. `None` if this node cannot tell.

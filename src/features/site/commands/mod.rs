@@ -234,6 +234,7 @@ pub(crate) fn warn_unless_applied(done: Done, console: &mut dyn Console) {
 }
 
 fn warn_of_strangers(client: &mut CommandClient<'_>) {
+    client.await_strangers();
     for stranger in client.transport.site.strangers.keys() {
         client.console.warn(&stranger.sentence());
     }

@@ -111,6 +111,7 @@ fn presence(n: usize) -> Presence {
         is_streaming: None,
         expects_leader: None,
         active_stations: None,
+        neighbours: None,
         name: format!("room{n}"),
         http_port: 1,
         is_resident: true,
