@@ -197,14 +197,15 @@ impl View {
             self.news = news;
             return;
         }
-        self.revision = revision;
+        let is_same_library = std::mem::replace(&mut self.revision, revision) == revision;
         self.is_stale = false;
         let volume = self.volume();
         let modes = self.modes();
         self.forget_ended_modes(&news.queue);
         let outputs = self.output_states();
         let playing = self.current().map(|at| self.song(at).clone());
-        let has_other_songs = !is_same_queue && self.rebuild_entries(&news.queue, catalog);
+        let has_other_songs =
+            !is_same_queue && self.rebuild_entries(&news.queue, catalog, is_same_library);
         self.outputs
             .retain(|id| listening_rooms(&news).any(|room| room.id == *id));
         for room in listening_rooms(&news) {
@@ -243,7 +244,7 @@ impl View {
     }
 
     /// Rebuilds the entries from a new queue. Returns whether clients see a difference.
-    fn rebuild_entries(&mut self, queue: &Queue, catalog: &Catalog) -> bool {
+    fn rebuild_entries(&mut self, queue: &Queue, catalog: &Catalog, is_same_library: bool) -> bool {
         self.forget_and_reveal(queue);
         let since = self.version + 1;
         let shown = queue.songs.iter().enumerate();
@@ -251,21 +252,24 @@ impl View {
         let ids = self.songs.of(shown.iter().map(|(_, song)| song.id));
         let mut before = self.entries.iter();
         let to_entry = |((index, song), id): ((usize, &Song), u32)| {
+            let known = before.next();
+            // An edit leaves most songs in place, and looking them up again would take longer than the edit.
+            let unmoved = known.filter(|known| {
+                is_same_library && self.queue().songs[known.index].source == song.source
+            });
+            let look_up = || in_catalog(catalog, song).map(|song| song.id());
             let entry = Entry {
                 id,
                 since,
                 index,
-                song: in_catalog(catalog, song).map(|song| song.id()),
+                song: unmoved.map_or_else(look_up, |known| known.song),
                 address: self.addresses.get(&song.id).cloned(),
             };
             let is_same = |known: &&Entry| {
                 (known.song, &known.address) == (entry.song, &entry.address)
                     && looks_the_same(&self.queue().songs[known.index], song)
             };
-            let since = before
-                .next()
-                .filter(is_same)
-                .map_or(since, |known| known.since);
+            let since = known.filter(is_same).map_or(since, |known| known.since);
             Entry { since, ..entry }
         };
         let entries: Vec<Entry> = shown.into_iter().zip(ids).map(to_entry).collect();
