@@ -40,6 +40,8 @@ const HOLD_FRAMES: usize = 20;
 const FADE_MS: f64 = 80.0;
 /// `stop` is measured once in each combination, so it may meet a worse phase of the frames and of the device than a pause's median.
 const STOP_MARGIN_MS: f64 = 40.0;
+/// The most that the command line may add to a request.
+const COMMAND_LINE_MS: f64 = 20.0;
 
 const NEXT: &str = "From `next` to its sound";
 const PREVIOUS: &str = "From `previous` to its sound";
@@ -67,9 +69,9 @@ const ROWS: [(&str, Bound); 18] = [
     (PLAY, Bound::HalfOfPeer),
     (RESUME, Bound::HalfOfPeer),
     (REMOVE, Bound::HalfOfPeer),
-    (PLAY_NOW, Bound::Ms(260.0)),
-    (FAR_SEEK, Bound::Ms(260.0)),
-    (FAR_SONG, Bound::Ms(260.0)),
+    (PLAY_NOW, Bound::HalfOfPeer),
+    (FAR_SEEK, Bound::HalfOfPeer),
+    (FAR_SONG, Bound::HalfOfPeer),
     (SONG_SILENCE, Bound::Ms(FADE_MS)),
     (RADIO_SILENCE, Bound::Ms(FADE_MS)),
     (PAUSE, Bound::HalfOfPeer),
@@ -83,10 +85,10 @@ const ROWS: [(&str, Bound); 18] = [
 const METHOD: &str = "From the request, or the start of the command, to the first 5 ms of the new sound on a standby's PulseAudio null \
     sink. Both systems have a buffer of 500 ms, which is lanradio's default, and lanradio levels the loudness. Commands come from the \
     room's computer, through three interfaces and with two lengths of the queue. The figure is the slowest of these six combinations, and \
-    each interface and length shows its own slowest. For a move, the figure leaves out the command line, whose start takes longer than \
-    the bound. The peer is controlled through the MPD protocol, and shows its faster length. Bounds on skips, resumes and pauses are half \
-    of its time, and that on `stop` is a pause plus 40 ms. \"Play now\" picks a five-minute WAV file. A pause lasts about a second. The radio is a mock that answers \
-    after 500 ms.";
+    each interface and length shows its own slowest. For a move, the figure leaves out the command line, which has a figure of its own: \
+    the time from its start to its exit, less the median of HTTP. The peer is controlled through the MPD protocol, and shows its faster \
+    length. Bounds on skips, jumps, resumes and pauses are half of its time, and that on `stop` is a pause plus 40 ms. \"Play now\" picks \
+    a five-minute WAV file. A pause lasts about a second. The radio is a mock that answers after 500 ms, with a stream in progress.";
 
 #[derive(Clone, Copy)]
 enum Bound {
@@ -122,8 +124,9 @@ pub(crate) fn scene() -> Vec<Figure> {
         let peer = System::peer(&lan, &|_| {});
         theirs.push(Session::measure(peer, songs, &radio));
     }
-    ROWS.map(|(what, bound)| figure(what, bound, &ours, &theirs))
-        .into()
+    let mut figures = Vec::from(ROWS.map(|(what, bound)| figure(what, bound, &ours, &theirs)));
+    figures.push(command_line_figure(&ours));
+    figures
 }
 
 fn write_music(lan: &Lan, songs: usize) {
@@ -362,6 +365,22 @@ fn figure(row: &str, bound: Bound, ours: &[Run], theirs: &[Run]) -> Figure {
         values: slowest(row, &is_judged).unwrap().1.times(row),
         compared_with,
         goal: Some(Goal::AtMost(bound_ms)),
+        method: METHOD.into(),
+    }
+}
+
+/// What the command line adds to a move with the longer queue. A move makes no sound, so its time does not depend on the phase of a frame.
+fn command_line_figure(ours: &[Run]) -> Figure {
+    let last_run = |interface| ours.iter().rfind(|run| run.interface == interface).unwrap();
+    let http_ms = last_run(Interface::Http).median(EDIT).unwrap();
+    let times = last_run(Interface::CommandLine).times(EDIT);
+    Figure {
+        topic: Topic::Latency,
+        what: "What the command line adds to a move in the queue".into(),
+        unit: "ms",
+        values: times.iter().map(|ms| ms - http_ms).collect(),
+        compared_with: Vec::new(),
+        goal: Some(Goal::AtMost(COMMAND_LINE_MS)),
         method: METHOD.into(),
     }
 }

@@ -13,17 +13,20 @@ use crate::music;
 const DELAY: Duration = Duration::from_millis(500);
 /// A second of 128 kbit/s.
 const SECOND_BYTES: usize = 16_000;
+/// The first two frames, which hold the encoder's delay: 23 ms of silence that a broadcast in progress does not have.
+const DELAY_BYTES: usize = 2 * 384;
 /// Like Icecast, it sends the first seconds at once.
 const BURST_S: usize = 4;
 
 /// Starts the radio on a host of the network, and returns its address.
 pub(crate) fn start(lan: &Lan, host: usize) -> String {
     let input = format!("-f lavfi -i sine={}:d=30:r=48000", Pitch::High.hz());
-    music::ffmpeg(
-        &lan.dir,
-        &format!("{input} -ac 2 -b:a 128k -write_xing 0 radio.mp3"),
-    );
-    let sound = std::fs::read(lan.path("radio.mp3")).unwrap();
+    // Without headers and without a reservoir, the stream can begin at any frame.
+    let format = "-ac 2 -b:a 128k -write_xing 0 -id3v2_version 0 -reservoir 0";
+    music::ffmpeg(&lan.dir, &format!("{input} {format} radio.mp3"));
+    let sound = std::fs::read(lan.path("radio.mp3"))
+        .unwrap()
+        .split_off(DELAY_BYTES);
     let ip = lan.hosts[host].ip;
     let listener = lan.hosts[host].enter(move || TcpListener::bind((ip, 0)).unwrap());
     let address = format!("http://{}/radio", listener.local_addr().unwrap());

@@ -3,11 +3,12 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
+use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
 use serde_json::{Value, json};
-use testkit::{Lan, Process, TIMEOUT, binary, on};
+use testkit::{Lan, Process, TIMEOUT, binary, on, run};
 
 /// The host that has the music, and the MPD server.
 pub(crate) const SENDER: usize = 0;
@@ -76,13 +77,7 @@ impl Remote<'_> {
     /// Sends a command without waiting for its response. The time is taken after ids have been looked up and the connection is open.
     pub(crate) fn send(self, action: Action<'_>) -> Sent {
         match self.interface {
-            Interface::CommandLine => {
-                let command = self.command_line(action);
-                Sent {
-                    at: Instant::now(),
-                    response: Response::Program(Box::new(Process::spawn_piped(command))),
-                }
-            }
+            Interface::CommandLine => run_program(self.lan, &Self::command_line(action)),
             Interface::Http => self.send_by_http(action),
             Interface::Mpd => mpd(self.lan, &self.mpd_line(action)),
         }
@@ -115,8 +110,8 @@ impl Remote<'_> {
         }
     }
 
-    fn command_line(self, action: Action<'_>) -> Command {
-        let line = match action {
+    fn command_line(action: Action<'_>) -> String {
+        match action {
             Action::Next => "next".into(),
             Action::Previous => "prev".into(),
             Action::Seek { seconds } => format!("seek {}:{:02}", seconds / 60, seconds % 60),
@@ -134,10 +129,7 @@ impl Remote<'_> {
             Action::Status => "status".into(),
             Action::Queue => "queue".into(),
             Action::Volume => "volume".into(),
-        };
-        let mut command = on(&self.lan.hosts[ROOM], binary());
-        command.current_dir(&self.lan.dir).args(line.split(' '));
-        command
+        }
     }
 
     fn send_by_http(self, action: Action<'_>) -> Sent {
@@ -166,13 +158,7 @@ impl Remote<'_> {
                 "move",
                 json!({ "song": id(position), "before": id(position - 1) }),
             ),
-            // The node that gets this request encodes the song, so the room would have to fetch the file first.
-            Action::PlayNow(name) => self::post(
-                lan,
-                SENDER,
-                "enqueue",
-                &json!({ "find": name, "when": "now" }),
-            ),
+            Action::PlayNow(name) => post("enqueue", json!({ "find": name, "when": "now" })),
             Action::Radio(address) => post("enqueue", json!({ "address": address, "when": "now" })),
             Action::Announce => announce(""),
             Action::AnnounceInRoom => announce(&format!("?room={ROOM_NAME}")),
@@ -253,6 +239,23 @@ impl Sent {
     }
 }
 
+/// Runs lanradio on the room's computer. Entering that computer takes five programs, so a shell waits there until a FIFO is opened.
+fn run_program(lan: &Lan, line: &str) -> Sent {
+    let gate = lan.path("gate");
+    if !Path::new(&gate).exists() {
+        run(Command::new("mkfifo").arg(&gate));
+    }
+    let mut command = on(&lan.hosts[ROOM], "sh");
+    command.args(["-c", r#": <"$0"; exec "$@""#, &gate, binary()]);
+    command.current_dir(&lan.dir).args(line.split(' '));
+    let program = Box::new(Process::spawn_piped(command));
+    fs::write(&gate, "").unwrap();
+    Sent {
+        at: Instant::now(),
+        response: Response::Program(program),
+    }
+}
+
 /// Posts to a route of lanradio's API on `host`.
 pub(crate) fn post(lan: &Lan, host: usize, route: &str, body: &Value) -> Sent {
     http(
@@ -288,6 +291,9 @@ pub(crate) fn mpd(lan: &Lan, line: &str) -> Sent {
     let mut stream = BufReader::new(connect(lan, SENDER, MPD_PORT).unwrap());
     let greeting = stream.by_ref().lines().next().unwrap().unwrap();
     assert!(greeting.starts_with("OK MPD"), "{greeting}");
+    // A server may still be preparing the connection when it has sent its greeting.
+    stream.get_mut().write_all(b"ping\n").unwrap();
+    assert_eq!(stream.by_ref().lines().next().unwrap().unwrap(), "OK");
     let at = Instant::now();
     stream
         .get_mut()
