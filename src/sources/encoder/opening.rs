@@ -98,7 +98,6 @@ fn level(source: &mut Source, item: &Item, found: &Item, survey: impl FnOnce() -
     let is_album = is_in_album || is_part;
     let subject = Subject {
         file: found.path.clone(),
-        samples: source.known_samples(),
         is_album,
     };
     let measure = || survey_album().or_else(survey);

@@ -23,8 +23,6 @@ pub(super) struct Surveys(Mutex<VecDeque<(Subject, Survey)>>);
 #[derive(PartialEq)]
 pub(super) struct Subject {
     pub(super) file: PathBuf,
-    /// The file's length, which tells it from another that had its name.
-    pub(super) samples: Option<u64>,
     pub(super) is_album: bool,
 }
 
@@ -40,7 +38,8 @@ impl Surveys {
         let is_same = |(known, _): &&(Subject, Survey)| is_seek && *known == subject;
         let known = kept().iter().find(is_same).map(|(_, survey)| *survey);
         let survey = known.or_else(measure)?;
-        if let (Some(_), _) = survey {
+        let (lufs, _) = survey;
+        if lufs.is_some() {
             let mut kept = kept();
             kept.retain(|(known, _)| *known != subject);
             kept.truncate(MAX_KEPT - 1);
@@ -58,7 +57,6 @@ mod tests {
     fn level(surveys: &Surveys, song: usize, is_seek: bool, lufs: Option<f64>) -> Option<f64> {
         let subject = Subject {
             file: song.to_string().into(),
-            samples: Some(1),
             is_album: false,
         };
         surveys.of(subject, is_seek, || Some((lufs, None)))?.0
