@@ -1,9 +1,12 @@
 //! Seeks far beyond the part of a song that is encoded.
 
+use std::time::Duration;
+
 use super::disk::Frame;
 use super::storage::Card;
 use super::*;
 use crate::features::library::request::When;
+use lanradio_wire::FRAME;
 
 const MINUTE: u64 = 60 * 50;
 const HOUR: u64 = 60 * MINUTE;
@@ -69,7 +72,7 @@ fn time_to_sound(
 
 #[test]
 #[ignore = "slow"]
-fn jump_whose_encoder_takes_no_time_is_heard_as_soon_as_a_skip() {
+fn jump_whose_encoder_takes_no_time_is_heard_within_a_frame_of_a_skip() {
     for room_flags in [flags(), no_standby()] {
         let mut world = World::new();
         let songs = ["first", "second", "hour", "far", "pick"];
@@ -97,7 +100,9 @@ fn jump_whose_encoder_takes_no_time_is_heard_as_soon_as_a_skip() {
             time(Some(Change::Seek(45 * MINUTE)), "far", 45 * MINUTE),
             time(None, "pick", 0),
         ];
-        assert!(jumps.iter().all(|jump| *jump <= skip), "{skip:?} {jumps:?}");
+        // The commands meet different phases of a frame.
+        let is_quick = |jump: &Duration| *jump <= skip + FRAME;
+        assert!(jumps.iter().all(is_quick), "{skip:?} {jumps:?}");
     }
 }
 
