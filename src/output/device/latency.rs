@@ -47,7 +47,10 @@ impl PeriodNeeds {
     /// Takes the health of a device that was opened for the present budget. Its faults are kept, so that the next song does not lose its
     /// first notes to finding them out again.
     pub(super) fn handle_health(&mut self, is_slow: bool, is_starved: bool) {
-        if self.short_budget().is_some_and(|budget| budget < LEAST_LATENCY) {
+        if self
+            .short_budget()
+            .is_some_and(|budget| budget < LEAST_LATENCY)
+        {
             self.has_fallen_back = is_slow || is_starved;
         } else {
             self.is_slow |= is_slow;
