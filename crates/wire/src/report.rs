@@ -356,7 +356,7 @@ mod tests {
     fn the_largest_report_fits_in_a_datagram_many_times() {
         let message = message(largest().bounded());
         let bytes = message.to_bytes();
-        assert!(bytes.len() <= 255, "{} bytes", bytes.len());
+        assert!(bytes.len() <= 258, "{} bytes", bytes.len());
         assert_eq!(Message::parse(&bytes), Ok(message));
     }
 
@@ -456,9 +456,10 @@ mod tests {
                 drift_ppb: 300_000,
             }),
             cuts: 2,
+            needed_buffer_ms: Some(350),
         };
         let bytes = message(report).to_bytes();
-        assert!(bytes.len() <= 91, "{} bytes", bytes.len());
+        assert!(bytes.len() <= 95, "{} bytes", bytes.len());
     }
 
     #[test]

@@ -42,9 +42,9 @@ impl Site {
         self.knows_network().then(|| self.rooms_digest())
     }
 
-    /// The number of other nodes, for an answer to a query; `None` while this node is itself new on its network.
-    pub(super) fn settled_neighbours(&self) -> Option<u16> {
-        let count = u16::try_from(self.all_neighbours().count()).ok();
+    /// The number of other nodes, for an answer to a query; `None` while this node is itself new on its network, or if there are very many.
+    pub(super) fn settled_neighbours(&self) -> Option<u8> {
+        let count = u8::try_from(self.all_neighbours().count()).ok();
         count.filter(|_| self.knows_network())
     }
 

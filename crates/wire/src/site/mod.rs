@@ -392,7 +392,7 @@ mod tests {
                 rooms_digest: Some(u64::MAX),
                 left: Some(u64::MAX),
                 expects_leader: Some(true),
-                neighbours: Some(u16::MAX),
+                neighbours: Some(u8::MAX),
                 active_stations: Some(StationSet::of(["", "a", "b", "c", "d", "e"])),
                 ..presence(&name, vec![longest.clone(); MAX_FAULTS])
             };

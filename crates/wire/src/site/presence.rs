@@ -86,9 +86,9 @@ pub struct Presence {
     /// True while a browser or a player gets the station's sound from it by HTTP. It is `None` otherwise.
     #[n(21)]
     pub is_streaming: Option<bool>,
-    /// The number of other nodes that it hears. Only a settled node's answer to a query has it.
+    /// The number of other nodes that it hears. Only a settled node's answer to a query has it, and only if the number fits.
     #[n(22)]
-    pub neighbours: Option<u16>,
+    pub neighbours: Option<u8>,
 }
 
 /// A setting that is in force at a loudspeaker. Its number has no fixed meaning at this level, so a new setting needs no new format.
