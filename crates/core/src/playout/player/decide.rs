@@ -53,7 +53,11 @@ impl Player {
                 let ends_at = self
                     .over_at(next)
                     .map_or_else(|| self.source_lost_at(next), |(at, _)| at);
-                let next_at = self.decided_at(next).filter(|_| !self.stands_still(next));
+                let mut next_at = self.decided_at(next).filter(|_| !self.stands_still(next));
+                if self.is_hurried() && self.frames.contains(next) {
+                    let in_time = next_at.filter(|at| *at < self.source_lost_at(next));
+                    next_at = in_time.map(|at| at - self.batch()).or(next_at);
+                }
                 Some(next_at.map_or(ends_at, |at| at.min(ends_at)))
             }
             Phase::Searching | Phase::OffAir { .. } | Phase::Finished => gives_up,
@@ -152,12 +156,16 @@ impl Player {
         let wait = self.wait();
         if !self.config.batches {
             Duration::ZERO
-        } else if wait < LEAST_WAIT {
-            // The device has next to no slack then, so a frame is passed on as soon as it arrives.
+        } else if self.is_hurried() {
             wait
         } else {
             BATCH.min(wait.saturating_sub(REPAIR_TIME))
         }
+    }
+
+    /// Whether the buffer is so short that the device has next to no slack. A frame is then passed on as soon as it arrives.
+    fn is_hurried(&self) -> bool {
+        self.wait() < LEAST_WAIT
     }
 
     fn is_due(&self, at: Option<Instant>) -> bool {

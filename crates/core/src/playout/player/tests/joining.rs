@@ -237,3 +237,21 @@ fn received_frames_are_decided_in_batches_without_a_gap() {
     let concealed = listener.decided.iter().filter(|(_, with_data)| !with_data);
     assert_eq!(concealed.map(|(n, _)| *n).collect::<Vec<_>>(), [lost]);
 }
+
+#[test]
+fn frame_is_due_on_arrival_if_the_buffer_is_very_short() {
+    let mut listener = Listener::with(Config {
+        batches: true,
+        buffer: BufferChoice::Fixed(Duration::from_millis(20)),
+        output_latency: Duration::from_millis(15),
+        ..config()
+    });
+    for n in 0..20 {
+        listener.on_time(packet(n));
+    }
+    listener.run_until(due(20));
+    assert_eq!(listener.receive(packet(20), due(20)), Ok(()));
+    assert_eq!(listener.player.poll_timeout(), Some(due(20)));
+    listener.run_until(due(20));
+    assert_eq!(listener.decided.last(), Some(&(20, true)));
+}
