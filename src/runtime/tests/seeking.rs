@@ -108,6 +108,28 @@ fn jump_whose_encoder_takes_no_time_is_heard_within_a_frame_of_a_skip() {
 
 #[test]
 #[ignore = "slow"]
+fn less_than_a_second_of_a_song_follows_a_jump_as_soon_as_more_would() {
+    let mut world = World::new();
+    let (songs, length) = (["first", "second"], 20 * 50);
+    for song in songs {
+        world.disk.put(song, 20);
+    }
+    let leader = world.send("hall", &songs, &flags());
+    let room = world.listen("room", &flags());
+    world.run(3.0);
+    let mut time = |first: u64| {
+        let command = |world: &mut World| world.change(leader, Change::Seek(first));
+        time_to_sound(&mut world, room, command, |frame| {
+            frame.song == "first" && frame.number >= first
+        })
+    };
+    let (long, short) = (time(length - 150), time(length - 35));
+    assert!(short <= long + FRAME, "{long:?} {short:?}");
+    assert!(world[room].songs().contains(&"second"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn seek_in_either_direction_does_not_encode_what_it_skips() {
     for is_guest in [false, true] {
         let (mut world, room, _) = playing(&["book"], is_guest, &flags());

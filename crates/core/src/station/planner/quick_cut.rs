@@ -24,16 +24,14 @@ pub(super) fn frames_to_start(song: &Entry) -> u64 {
 }
 
 impl Planning<'_> {
-    /// Moves the cut of a song that has just been stopped forward, if a second of what follows is ready. Returns the new cut.
+    /// Moves the cut of a song that has just been stopped forward, if enough of what follows is ready. Returns the new cut.
     pub(super) fn hasten_cut(&mut self) -> Option<FrameIndex> {
         let hushed = self.air.hushed.clone();
         // Listeners fade out in the first hushed frame, so that one stays even with a short buffer.
         let cut = self.quick_cut()?.max(hushed.start.plus(1));
         let end = self.plan.timeline.closed_end()?;
         let (next, from) = self.next_song().or_else(|| self.next_fallback())?;
-        let held = self.frames.held_from(next.encoding, from);
-        let is_ready = next.packets.is_some() && held >= frames_to_start(&next);
-        if end > hushed.end || cut >= hushed.end || !is_ready {
+        if end > hushed.end || cut >= hushed.end || !self.can_cut_to(&next, from) {
             return None;
         }
         let cut = cut.min(end);
@@ -52,7 +50,15 @@ impl Planning<'_> {
             let next = spans.find(|span| is_playing && span.is_beginning())?;
             self.plan.entry_of(next.asset()?)
         };
-        next_song().is_some_and(|next| self.frames.held_from(next.encoding, 0) >= PLANNED_FRAMES)
+        next_song().is_some_and(|next| self.can_cut_to(next, 0))
+    }
+
+    /// Whether enough of a song is here to cut to its frame `from`. If less is left of it, that must still outlast the frames that it
+    /// replaces.
+    fn can_cut_to(&self, song: &Entry, from: u64) -> bool {
+        let rest = song.frames().unwrap_or(u64::MAX).saturating_sub(from);
+        let needed = rest.clamp(MAX_BACKLOG + LATEST_CUT_FRAMES, frames_to_start(song));
+        song.packets.is_some() && self.frames.held_from(song.encoding, from) >= needed
     }
 
     /// Tells the listeners not to play these frames, in place of any others that this step has named.
