@@ -1,6 +1,6 @@
 //! A connection to a PulseAudio server with one playback stream, in the server's native protocol.
 //!
-//! It has no thread of its own, and sends and receives only in [`Connection::run`]. At most one request awaits its reply.
+//! It has no thread of its own, and receives only in [`Connection::run`]. At most one request awaits its reply.
 
 use std::io::{self, Write};
 use std::time::{Duration, UNIX_EPOCH};
@@ -9,6 +9,7 @@ use pulseaudio::protocol::stream::{BufferAttr, StreamFlags};
 use pulseaudio::protocol::{self, Command, CommandReply, CommandTag, ProtocolError};
 
 use super::environment;
+use super::schedule::LONG_PERIOD;
 use super::socket::Socket;
 use super::target::Target;
 use crate::clock::Clock;
@@ -33,7 +34,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Connects, and creates a stereo stream. It begins to play once all but one period are written.
+    /// Connects, and creates a stereo stream.
     pub(super) fn open(
         target: &Target,
         rate_hz: u32,
@@ -66,9 +67,14 @@ impl Connection {
         })
     }
 
-    /// The number of frames that the server has asked for.
-    pub(super) fn room_frames(&self) -> usize {
-        self.room_bytes / FRAME_BYTES as usize
+    /// Sends what is pending. Returns false if some of it is left for [`Connection::run`], which also reports any error.
+    pub(super) fn flush(&mut self) -> bool {
+        self.socket.flush().unwrap_or(false)
+    }
+
+    /// Whether the server has asked for this many frames, and is reading what it was sent.
+    pub(super) fn has_room(&self, frames: u32) -> bool {
+        self.room_bytes >= (frames * FRAME_BYTES) as usize && !self.socket.is_congested()
     }
 
     /// Queues stereo pairs.
@@ -81,8 +87,10 @@ impl Connection {
         };
         let outgoing = self.socket.outgoing();
         protocol::write_descriptor(outgoing, &descriptor).map_err(io::Error::other)?;
-        for sample in pairs {
-            outgoing.write_all(&sample.to_le_bytes())?;
+        let start = outgoing.len();
+        outgoing.resize(start + size_of_val(pairs), 0);
+        for (bytes, sample) in outgoing[start..].as_chunks_mut().0.iter_mut().zip(pairs) {
+            *bytes = sample.to_le_bytes();
         }
         self.room_bytes = self.room_bytes.saturating_sub(size_of_val(pairs));
         Ok(())
@@ -126,6 +134,13 @@ impl Connection {
         period_frames: u32,
     ) -> io::Result<()> {
         let period_bytes = period_frames * FRAME_BYTES;
+        // A short buffer runs empty now and then. Unless the stream stops to refill it, it stays in step and loses only what was late.
+        let refilled_periods = if Duration::from_secs(period_frames.into()) / rate_hz < LONG_PERIOD
+        {
+            0
+        } else {
+            PERIODS - 1
+        };
         let request = Command::CreatePlaybackStream(protocol::PlaybackStreamParams {
             sample_spec: protocol::SampleSpec {
                 format: protocol::SampleFormat::Float32Le,
@@ -136,7 +151,7 @@ impl Connection {
             sink_name: target.sink.clone().or_else(environment::sink),
             buffer_attr: BufferAttr {
                 target_length: PERIODS * period_bytes,
-                pre_buffering: (PERIODS - 1) * period_bytes,
+                pre_buffering: refilled_periods * period_bytes,
                 minimum_request_length: period_bytes,
                 ..BufferAttr::default()
             },

@@ -7,6 +7,7 @@
 mod connection;
 mod environment;
 mod position;
+mod schedule;
 mod socket;
 mod target;
 #[cfg(test)]
@@ -19,9 +20,11 @@ use std::time::{Duration, UNIX_EPOCH};
 use pulseaudio::protocol::PlaybackLatency;
 
 use crate::clock::Clock;
+use crate::thread;
 use connection::{Connection, FRAME_BYTES};
 use lanradio_wire::time::Instant;
 use position::Position;
+use schedule::Schedule;
 use target::Target;
 
 /// The longest wait for room in the buffer, so that the caller can stop although the server hangs.
@@ -37,6 +40,7 @@ pub struct PulseStream {
     position: Position,
     /// When the request that has yet to be answered was made.
     requested_at: Option<Instant>,
+    schedule: Option<Schedule>,
 }
 
 impl PulseStream {
@@ -63,6 +67,7 @@ impl PulseStream {
             written_frames: 0,
             position: Position::default(),
             requested_at: None,
+            schedule: Schedule::new(Duration::from_secs(period_frames.into()) / rate_hz),
         })
     }
 
@@ -73,19 +78,17 @@ impl PulseStream {
     /// [`io::ErrorKind::BrokenPipe`] after an underrun, from which the stream recovers by itself. Any other error is final.
     pub fn wait(&mut self) -> io::Result<Option<Duration>> {
         let until = self.clock.now() + WAIT;
-        while self.connection.room_frames() < self.period_frames as usize {
+        self.sleep_past_request()?;
+        while !self.connection.has_room(self.period_frames) {
             let left = until.since(self.clock.now());
             if left.is_zero() {
                 return Ok(None);
             }
-            if let Some(reading) = self.connection.run(left)?
-                && let Some(requested_at) = self.requested_at.take()
+            self.receive(left)?;
+            if let Some(schedule) = &mut self.schedule
+                && self.connection.has_room(self.period_frames)
             {
-                self.handle_reading(&reading, requested_at);
-            }
-            if self.connection.take_underrun() {
-                self.position = Position::default();
-                return Err(io::ErrorKind::BrokenPipe.into());
+                schedule.handle_awaited(self.clock.now());
             }
         }
         let heard_at = self.position.heard_at(self.written_frames, self.rate_hz);
@@ -104,6 +107,33 @@ impl PulseStream {
         if self.requested_at.is_none() {
             self.requested_at = Some(self.clock.now());
             self.connection.request_reading()?;
+        }
+        Ok(())
+    }
+
+    /// Sleeps until the server should have asked for the next period, if the stream has a [`Schedule`].
+    fn sleep_past_request(&mut self) -> io::Result<()> {
+        let Some(schedule) = &mut self.schedule else {
+            return Ok(());
+        };
+        if self.connection.has_room(self.period_frames) || !self.connection.flush() {
+            return Ok(());
+        }
+        let now = self.clock.now();
+        thread::rest(schedule.poll_wake_up(now).since(now));
+        self.receive(Duration::ZERO)
+    }
+
+    /// Handles the messages that arrive within `timeout`.
+    fn receive(&mut self, timeout: Duration) -> io::Result<()> {
+        if let Some(reading) = self.connection.run(timeout)?
+            && let Some(requested_at) = self.requested_at.take()
+        {
+            self.handle_reading(&reading, requested_at);
+        }
+        if self.connection.take_underrun() {
+            self.position = Position::default();
+            return Err(io::ErrorKind::BrokenPipe.into());
         }
         Ok(())
     }

@@ -11,12 +11,15 @@ use pulseaudio::protocol::{self, DESCRIPTOR_SIZE};
 use socket2::{Domain, SockAddr, Type};
 
 /// The limit for received bytes that have yet to be handled. The messages about a stream have a few hundred at most.
-const MAX_INCOMING_BYTES: u64 = 64 * 1024;
+const MAX_INCOMING_BYTES: usize = 64 * 1024;
+/// The most bytes that one transfer receives.
+const READ_BYTES: usize = 1_024;
+/// The socket counts as congested beyond this many unsent bytes.
+const MAX_OUTGOING_BYTES: usize = 1 << 20;
 
 pub(super) struct Socket {
     socket: socket2::Socket,
     incoming: Vec<u8>,
-    /// It is bounded, because sound is written only when the server asks for it.
     outgoing: Vec<u8>,
 }
 
@@ -34,12 +37,17 @@ impl Socket {
     }
 
     /// The queue that the next [`Socket::transfer`] sends.
-    pub(super) fn outgoing(&mut self) -> &mut impl Write {
+    pub(super) fn outgoing(&mut self) -> &mut Vec<u8> {
         &mut self.outgoing
     }
 
-    /// Sends what fits, and waits up to `timeout` for bytes to arrive or for room for the rest.
-    pub(super) fn transfer(&mut self, timeout: Duration) -> io::Result<()> {
+    /// Whether so much is unsent that nothing more should be queued.
+    pub(super) fn is_congested(&self) -> bool {
+        self.outgoing.len() > MAX_OUTGOING_BYTES
+    }
+
+    /// Sends what fits. Returns whether that was all.
+    pub(super) fn flush(&mut self) -> io::Result<bool> {
         if !self.outgoing.is_empty() {
             match self.socket.write(&self.outgoing) {
                 Ok(sent) => drop(self.outgoing.drain(..sent)),
@@ -47,18 +55,27 @@ impl Socket {
                 Err(error) => return Err(error),
             }
         }
+        Ok(self.outgoing.is_empty())
+    }
+
+    /// Sends what fits, and waits up to `timeout` for bytes to arrive or for room for the rest.
+    pub(super) fn transfer(&mut self, timeout: Duration) -> io::Result<()> {
         let mut events = PollFlags::POLLIN;
-        events.set(PollFlags::POLLOUT, !self.outgoing.is_empty());
+        events.set(PollFlags::POLLOUT, !self.flush()?);
         let mut polled = [PollFd::new(self.socket.as_fd(), events)];
         // An interruption counts as a timeout.
         let _ = ppoll(&mut polled, Some(timeout.into()), None);
-        let room = MAX_INCOMING_BYTES - self.incoming.len() as u64;
-        match (&self.socket).take(room).read_to_end(&mut self.incoming) {
-            Ok(0) if room == 0 => Err(io::Error::other("the server's message is too long")),
-            Ok(0) => Err(io::Error::other("the connection is closed")),
-            Err(error) if error.kind() != io::ErrorKind::WouldBlock => Err(error),
-            _ => Ok(()),
+        if self.incoming.len() > MAX_INCOMING_BYTES {
+            return Err(io::Error::other("the server's message is too long"));
         }
+        let mut bytes = [0; READ_BYTES];
+        match self.socket.read(&mut bytes) {
+            Ok(0) => return Err(io::Error::other("the connection is closed")),
+            Ok(count) => self.incoming.extend_from_slice(&bytes[..count]),
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
     }
 
     /// Removes the next complete message, and passes its payload to `handle`.

@@ -98,6 +98,7 @@ fn playing(test: &str) -> (PulseStream, Server) {
         written_frames: 0,
         position: Position::default(),
         requested_at: None,
+        schedule: None,
     };
     assert_eq!(stream.wait().unwrap(), Some(Duration::ZERO));
     stream.write(&PERIOD).unwrap();
