@@ -17,6 +17,7 @@ use crate::output::device::fader::Scaling;
 use crate::output::device::latency;
 use crate::output::device::servo::{Placement, Servo, TAIL};
 use crate::output::device::stream::Feed;
+use lanradio_media::SAMPLE_RATE;
 use lanradio_media::device_rate::{DELAY, DeviceRate};
 use lanradio_media::opus::FRAME_VALUES;
 use lanradio_wire::fade;
@@ -85,6 +86,8 @@ pub(crate) struct DeviceFeed {
     output_latency: Option<Duration>,
     /// The output latency that the playout buffer allows; `None` if there is no limit.
     pub(crate) budget: Option<Duration>,
+    /// What the device takes even if the budget is smaller, because it could not keep up with that.
+    pub(crate) least_latency: Duration,
     /// How the next block follows the volume.
     pub(crate) scaling: Scaling,
     station_ppm: f64,
@@ -106,6 +109,7 @@ impl DeviceFeed {
             servo: Servo::default(),
             output_latency: None,
             budget: None,
+            least_latency: Duration::ZERO,
             scaling: Scaling::PLAIN,
             station_ppm: 0.0,
             missing_seen: 0,
@@ -147,7 +151,8 @@ impl DeviceFeed {
             self.clock.handle_tick(&tick);
         }
         if self.clock.latency_us().is_some() {
-            let latency = latency::output_latency(self.latency(), self.budget, self.output_latency);
+            let allowed = self.budget.map(|budget| budget.max(self.least_latency));
+            let latency = latency::output_latency(self.latency(), allowed, self.output_latency);
             self.output_latency = Some(latency);
             let is_slow = self.budget.is_some_and(|budget| latency > budget);
             self.feed.health.is_slow.store(is_slow, Ordering::Relaxed);
@@ -211,6 +216,7 @@ impl DeviceFeed {
         match self.servo.handle_block(error_us, ppm) {
             Placement::Play {
                 pad,
+                trim,
                 fade_out,
                 fade_in,
                 ppm,
@@ -227,10 +233,15 @@ impl DeviceFeed {
                 self.push_silence(pad.saturating_sub(tail));
                 if fade_in {
                     self.rate.reset();
-                    fade::fade_in_5ms(block);
+                    let pairs = (trim * SAMPLE_RATE).as_secs() as usize;
+                    let (late, rest) = block.split_at_mut(2 * pairs);
+                    late.fill(0.0);
+                    fade::fade_in_5ms(rest);
                 }
+                let trimmed = 2 * self.frames_in(trim) as usize;
                 // A full ring means that the device has stalled, which the supervisor detects by itself.
-                self.feed.ring.push_slice(self.rate.process(block, ppm));
+                let samples = self.rate.process(block, ppm);
+                self.feed.ring.push_slice(&samples[trimmed..]);
                 self.save_tail(block);
             }
             Placement::Skip { fade_out: true } => drop(self.push_fading(block)),
@@ -723,6 +734,21 @@ mod tests {
                 // The padding before the click is also rounded to whole samples.
                 device.assert_clicks_at(sounds_at, 1.5);
             }
+        }
+    }
+
+    #[test]
+    fn block_that_is_just_late_after_silence_loses_only_its_beginning() {
+        for rate in RATES {
+            let mut device = Device::new(rate);
+            device.due = device.now() + Duration::from_millis(LATENCY_MS - 4);
+            device.write(1, 0);
+            device.play(3);
+            let first_block = &device.played[..16 * rate as usize / 1_000];
+            assert!(first_block.iter().any(|sample| *sample > 0.99 * VOLUME));
+            device.assert_smooth(0);
+            let sounds_at = device.play_a_click();
+            device.assert_clicks_at(sounds_at, 1.5);
         }
     }
 

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::clock::DeviceKind;
+use lanradio_core::playout::need::USUAL_LATENCY;
 use lanradio_core::playout::player::LEAST_LATENCY;
 use lanradio_wire::ids::FRAME;
 
@@ -14,8 +15,6 @@ use lanradio_wire::ids::FRAME;
 pub(super) const LONG_PERIOD_FRAMES: u32 = 3_072;
 /// PipeWire's default quantum. A longer period would raise the quantum, and any other program that plays would lower it again.
 const SHORT_PERIOD_FRAMES: u32 = 1_024;
-/// The output latency of a typical device with the long period.
-pub(super) const USUAL_LATENCY: Duration = Duration::from_millis(200);
 /// How much later than planned a block may be written and still reach the device in time. It covers late wake-ups, and the wait for a
 /// missing frame.
 const SLACK: Duration = Duration::from_millis(60);
@@ -33,7 +32,7 @@ pub struct PeriodNeeds {
     pub(super) is_slow: bool,
     /// The device has run empty in every cycle, as PipeWire does if it is forced to a quantum longer than the stream's buffer.
     pub(super) is_starved: bool,
-    /// The device could not keep up with a budget below [`LEAST_LATENCY`], and has the period for that one.
+    /// The device has starved with a budget below [`LEAST_LATENCY`], and takes that much instead.
     has_fallen_back: bool,
 }
 
@@ -51,10 +50,19 @@ impl PeriodNeeds {
             .short_budget()
             .is_some_and(|budget| budget < LEAST_LATENCY)
         {
-            self.has_fallen_back = is_slow || is_starved;
+            self.has_fallen_back = is_starved;
         } else {
             self.is_slow |= is_slow;
             self.is_starved |= is_starved;
+        }
+    }
+
+    /// The output latency that the device takes whatever its budget is.
+    pub(super) fn least_latency(self) -> Duration {
+        if self.has_fallen_back {
+            LEAST_LATENCY
+        } else {
+            Duration::ZERO
         }
     }
 
@@ -85,11 +93,7 @@ impl PeriodNeeds {
 
     fn short_budget(self) -> Option<Duration> {
         let budget = self.budget.filter(|budget| *budget < USUAL_LATENCY)?;
-        Some(if self.has_fallen_back {
-            budget.max(LEAST_LATENCY)
-        } else {
-            budget
-        })
+        Some(budget.max(self.least_latency()))
     }
 }
 
@@ -151,20 +155,21 @@ mod tests {
     }
 
     #[test]
-    fn device_that_fails_with_a_very_short_period_falls_back_until_the_budget_changes() {
-        for (is_slow, is_starved) in [(true, false), (false, true)] {
-            let frames = |needs: PeriodNeeds| needs.frames(DeviceKind::PipeWire, 48_000);
-            let mut needs = PeriodNeeds::default();
-            needs.set_budget(Some(ms(15)));
-            needs.handle_health(false, false);
-            assert_eq!(frames(needs), 180);
-            needs.handle_health(is_slow, is_starved);
-            needs.set_budget(Some(ms(15)));
-            needs.handle_health(false, false);
-            assert_eq!(frames(needs), 480);
-            needs.set_budget(Some(ms(30)));
-            assert_eq!(frames(needs), 360);
-        }
+    fn device_that_starves_with_a_very_short_period_falls_back_until_the_budget_changes() {
+        let state = |needs: PeriodNeeds| {
+            let frames = needs.frames(DeviceKind::PipeWire, 48_000);
+            (frames, needs.least_latency())
+        };
+        let mut needs = PeriodNeeds::default();
+        needs.set_budget(Some(ms(15)));
+        needs.handle_health(true, false);
+        assert_eq!(state(needs), (180, ms(0)));
+        needs.handle_health(false, true);
+        needs.set_budget(Some(ms(15)));
+        needs.handle_health(false, false);
+        assert_eq!(state(needs), (480, ms(40)));
+        needs.set_budget(Some(ms(30)));
+        assert_eq!(state(needs), (360, ms(0)));
     }
 
     #[test]

@@ -266,6 +266,7 @@ impl Watcher {
         let (device, feed) = selected.device;
         let mut feed = device_feed(&device.name, feed, &self.rate_saver)?;
         feed.budget = self.period.budget;
+        feed.least_latency = self.period.least_latency();
         Ok(Selected {
             device: (device, feed),
             default_error: selected.default_error,

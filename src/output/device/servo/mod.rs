@@ -28,6 +28,8 @@ const AVERAGED_BLOCKS: f64 = 50.0;
 const MOVED_TOLERANCE_US: f64 = 1_500.0;
 /// The largest error that is corrected without a cut, after a deliberate change of the blocks' due times.
 const REALIGNED_TOLERANCE_US: f64 = 200.0;
+/// After silence, a block that is at most this late loses only its beginning. With a short buffer, most late blocks are only just late.
+const MAX_TRIM_US: f64 = 10_000.0;
 /// The part of a dropped block that is still played: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 
@@ -38,6 +40,8 @@ pub enum Placement {
     Play {
         /// The silence to insert before the block.
         pad: Duration,
+        /// The beginning of the block that is left out, because it is too late.
+        trim: Duration,
         /// Whether the previous block was played. It must then fade out first, and the fade counts towards `pad`.
         fade_out: bool,
         /// Whether to fade in, because the block follows silence or a cut.
@@ -111,7 +115,7 @@ impl Servo {
                 return Placement::Skip { fade_out: true };
             }
         }
-        if error_us > 0.0 {
+        if error_us > MAX_TRIM_US {
             return Placement::Skip { fade_out: false };
         }
         let fade_out = std::mem::replace(&mut self.state, State::Playing) == State::Playing;
@@ -120,6 +124,7 @@ impl Servo {
         self.tolerance = Tolerance::Usual;
         Placement::Play {
             pad: Duration::from_nanos((-error_us * 1e3) as u64),
+            trim: Duration::from_nanos((error_us * 1e3) as u64),
             fade_out,
             fade_in: true,
             ppm: self.ppm,
@@ -177,6 +182,7 @@ impl Servo {
         self.ppm += change;
         Placement::Play {
             pad: Duration::ZERO,
+            trim: Duration::ZERO,
             fade_out: false,
             fade_in: false,
             ppm: self.ppm,

@@ -74,18 +74,19 @@ impl Room {
         }
         let slow_ppm = self.clock.slow_ppm() + self.station_ppm;
         let placement = self.servo.handle_block(error_us, slow_ppm);
-        let Placement::Play { pad, ppm, .. } = placement else {
+        let Placement::Play { pad, trim, ppm, .. } = placement else {
             if placement == (Placement::Skip { fade_out: true }) {
                 self.written += TAIL.as_millis() as u64 * 48;
             }
             self.cuts += 1;
             return None;
         };
-        if pad.is_zero() {
+        if (pad + trim).is_zero() {
             self.fastest_change_ppm = self.fastest_change_ppm.max((ppm - self.ppm).abs());
         } else {
             self.cuts += 1;
             self.written += (pad.as_secs_f64() * 48_000.0).round() as u64;
+            self.written -= (trim.as_secs_f64() * 48_000.0).round() as u64;
         }
         self.ppm = ppm;
         let late_us =
@@ -285,6 +286,7 @@ fn late_blocks_are_skipped_and_the_first_block_is_placed_exactly() {
     let skip = |fade_out| Placement::Skip { fade_out };
     let placed = |ms: u64, fade_out, ppm| Placement::Play {
         pad: Duration::from_millis(ms),
+        trim: Duration::ZERO,
         fade_out,
         fade_in: true,
         ppm,
