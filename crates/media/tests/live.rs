@@ -106,7 +106,7 @@ fn range(ages: &[Option<f64>]) -> (f64, f64) {
 
 fn drifts(ppm: f64, seconds: u64) {
     let (least, most) = range(&ages(&Card { ppm, ..CARD }, seconds));
-    assert!(29.0 < least && most < 35.0, "{least} to {most} ms");
+    assert!(31.0 < least && most < 36.0, "{least} to {most} ms");
 }
 
 mod soak {
@@ -156,7 +156,7 @@ fn a_stall_is_silence_and_the_delay_is_the_same_after_it() {
         );
         assert!(ages[235..365].iter().all(Option::is_none));
         let (least, most) = range(&ages[385..]);
-        assert!(29.0 < least && most < 35.0, "{least} {most}");
+        assert!(31.0 < least && most < 36.0, "{least} {most}");
     }
 }
 

@@ -9,11 +9,12 @@ use crossbeam_channel::TryRecvError;
 use crate::base::console::Console;
 use crate::base::error::AppError;
 use crate::features::station::member::Member;
-use crate::sources::live::capture::{Capture, Captured, Input, SINK};
+use crate::sources::live::capture::{Capture, Captured, Input, PERIOD, SINK};
 use crate::sources::live::config::LiveConfig;
 use crate::sources::live::format_guard::{self, Guess};
 use crate::sources::live::sample_format::SampleFormat;
 use crate::sources::live::sessions::{Air, Sessions};
+use lanradio_core::playout::player::{LEAST_LATENCY, LEAST_WAIT};
 use lanradio_core::station::node::Node;
 use lanradio_sys::system::CAN_RECORD_OUTPUTS;
 use lanradio_wire::time::Instant;
@@ -37,17 +38,24 @@ pub(crate) struct LiveSource {
 }
 
 impl LiveSource {
-    /// Starts reading. If this program `plays` the station, an input that would record it is refused.
+    /// Starts reading, for a station with this `buffer`. If this program `plays` the station, an input that would record it is refused.
     ///
     /// # Errors
     /// If the input cannot be opened.
     pub(crate) fn start(
         config: LiveConfig,
+        buffer: Duration,
         plays: bool,
         console: &mut dyn Console,
     ) -> Result<LiveSource, AppError> {
-        let capture =
-            Capture::start_as(&config.input, config.format, plays).map_err(AppError::Refused)?;
+        // A buffer that is shorter than this has asked the loudspeakers for short periods too.
+        let period = if buffer < LEAST_WAIT + LEAST_LATENCY {
+            PERIOD / 2
+        } else {
+            PERIOD
+        };
+        let capture = Capture::start_as(&config.input, config.format, period, plays)
+            .map_err(AppError::Refused)?;
         if config.input == Input::Device(SINK.into()) && !CAN_RECORD_OUTPUTS {
             console.note("choose the output \"lanradio\" in the sound settings; everything played to that output is sent");
         }

@@ -90,7 +90,7 @@ pub(crate) fn run(
     };
     if let Some(live) = settings.live {
         let plays = settings.listen.is_some();
-        sources.live = Some(LiveSource::start(live, plays, console)?);
+        sources.live = Some(LiveSource::start(live, settings.buffer, plays, console)?);
     }
     let mut node = NodeConfig {
         // An announcer has no use for the music, but with a quorum only a standby can found a station.

@@ -15,7 +15,7 @@ use lanradio_wire::time::Instant;
 
 /// The target age of a frame's first sample, when the frame is due, is the frame's length, the interval between chunks and this margin.
 /// A frame whose last chunk is later than that waits for it, at the expense of the listeners' buffers.
-const AGE_MARGIN: Duration = Duration::from_millis(1);
+const AGE_MARGIN: Duration = Duration::from_millis(2);
 /// Arrivals that are closer together than this count as one chunk.
 const SAME_CHUNK: Duration = Duration::from_millis(2);
 /// The number of intervals between chunks that are remembered.

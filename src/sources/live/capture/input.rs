@@ -1,12 +1,12 @@
 //! Capture from a microphone or line-in.
 //!
-//! The device's thread only copies samples into a ring buffer.
+//! The device's thread only copies samples into a ring buffer, and wakes its reader.
 
 use std::time::Duration;
 
 use cpal::traits::{DeviceTrait, StreamTrait};
 use cpal::{BufferSize, ErrorKind, FromSample, SampleFormat, SizedSample, StreamConfig};
-use ringbuf::traits::{Consumer, Producer, Split};
+use ringbuf::traits::{Consumer, Observer, Producer, Split};
 use ringbuf::{HeapCons, HeapRb};
 
 use crate::base::device_names::{self as names, OutputDevice};
@@ -16,13 +16,15 @@ use crate::output::device::sound::{
 };
 use crate::sources::live::capture::{CaptureSender, Captured};
 use lanradio_media::downmix::Downmix;
+use lanradio_sys::clock::Clock;
 use lanradio_sys::system::power;
 use lanradio_sys::thread;
+use lanradio_sys::wait::Waiter;
 
-/// The interval at which the ring is drained. It adds to the delay of live sound.
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(2);
-/// A device counts as gone after this many consecutive polls without samples: 3 s.
-const MAX_EMPTY_POLLS: u32 = 1_500;
+/// A device counts as gone after this long without samples.
+const GONE_AFTER: Duration = Duration::from_secs(3);
+/// The rest after an error, because a dead device reports errors as fast as they are handled.
+const ERROR_REST: Duration = Duration::from_millis(4);
 
 /// Lists the inputs that a user would recognise as devices, the default one first.
 ///
@@ -48,9 +50,13 @@ pub(crate) fn check(choice: &DeviceChoice) -> Result<(), SoundError> {
     })
 }
 
-/// Records until the receiver is dropped, or the device is gone.
-pub(crate) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), SoundError> {
-    let ((_stream, mut ring), rate, name) = quietly(|| {
+/// Records a `period` at a time, until the receiver is dropped or the device is gone.
+pub(crate) fn record(
+    choice: &DeviceChoice,
+    period: Duration,
+    to: &CaptureSender,
+) -> Result<(), SoundError> {
+    let (mut recording, rate, name) = quietly(|| {
         let (device, name) = chosen(&host()?, choice, Way::In)?;
         let failed = |error| device_error(&name, &error);
         let supported = device.default_input_config().map_err(failed)?;
@@ -64,39 +70,48 @@ pub(crate) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), So
                 },
                 // The further channels of an input are other sources, not surround sound.
                 Downmix::of_first(supported.channels().min(2)),
-                // A dead device reports errors as fast as they are handled.
-                |_| thread::rest(POLL_INTERVAL),
+                |_| thread::rest(ERROR_REST),
             )
         };
         let rate = supported.sample_rate();
-        let started = start(BufferSize::Fixed(rate / 100))
+        let started = start(BufferSize::Fixed((period * rate).as_secs() as u32))
             .or_else(|_| start(BufferSize::Default))
             .map_err(failed)?;
         Ok((started, rate, name))
     })?;
-    let mut empty_polls = 0;
     let mut opened = Some(Captured::Opened(rate));
-    while empty_polls < MAX_EMPTY_POLLS {
-        thread::rest(POLL_INTERVAL);
-        let samples: Vec<f32> = ring.pop_iter().flatten().collect();
-        empty_polls = if samples.is_empty() {
-            empty_polls + 1
-        } else {
-            0
-        };
-        if empty_polls == 0
-            && !(opened.take().is_none_or(|opened| to.send(opened)) && to.samples(samples))
-        {
+    loop {
+        let samples = recording.take(GONE_AFTER);
+        if samples.is_empty() {
+            let reason = Reason::Other("has stopped delivering audio".into());
+            return Err(refused(&name, reason));
+        }
+        if !(opened.take().is_none_or(|opened| to.send(opened)) && to.samples(samples)) {
             return Ok(());
         }
     }
-    Err(refused(
-        &name,
-        Reason::Other("has stopped delivering audio".into()),
-    ))
 }
 
-pub(super) type Started = Result<(cpal::Stream, HeapCons<[f32; 2]>), cpal::Error>;
+/// A running input stream.
+pub(super) struct Recording {
+    ring: HeapCons<[f32; 2]>,
+    waiter: Waiter,
+    _stream: cpal::Stream,
+}
+
+impl Recording {
+    /// Takes the recorded stereo samples, as soon as there are any. The result is empty if none come within `timeout`.
+    pub(super) fn take(&mut self, timeout: Duration) -> Vec<f32> {
+        let clock = Clock::new();
+        let until = clock.now() + timeout;
+        while self.ring.is_empty() && clock.now() < until {
+            self.waiter.wait([], Some(until), &clock);
+        }
+        self.ring.pop_iter().flatten().collect()
+    }
+}
+
+pub(super) type Started = Result<Recording, cpal::Error>;
 
 /// Starts a stream that records `device` through `mix` into a ring.
 pub(super) fn start_as(
@@ -132,6 +147,9 @@ where
 {
     let (mut ring, consumer) = HeapRb::new(config.sample_rate as usize).split();
     let channels = usize::from(config.channels.max(1));
+    let waiter = Waiter::new()
+        .map_err(|error| cpal::Error::with_message(ErrorKind::BackendError, error.to_string()))?;
+    let waker = waiter.waker();
     let mut is_first = true;
     let copy = move |samples: &[T], _: &_| {
         // cpal starts its own thread, so this is the earliest chance.
@@ -143,8 +161,13 @@ where
                 .chunks_exact(channels)
                 .map(|frame| mix.mix_frame(frame.iter().copied().map(f32::from_sample_))),
         );
+        waker.wake();
     };
     let stream = device.build_input_stream(config, copy, on_error, None)?;
     stream.play()?;
-    Ok((stream, consumer))
+    Ok(Recording {
+        ring: consumer,
+        waiter,
+        _stream: stream,
+    })
 }

@@ -12,10 +12,8 @@ use std::time::Duration;
 
 use cpal::traits::DeviceTrait;
 use cpal::{BufferSize, ErrorKind, StreamConfig};
-use ringbuf::HeapCons;
-use ringbuf::traits::Consumer;
 
-use super::input::{POLL_INTERVAL, start_as};
+use super::input::{Recording, start_as};
 use super::{CaptureSender, Captured, SINK};
 use crate::base::device_names::OutputDevice;
 use crate::output::device::sound::{
@@ -29,6 +27,8 @@ use lanradio_wire::time::Instant;
 
 /// The time for the rooms on this computer to fall silent. They look for the mark four times a second.
 const ROOMS_LEAVE_WITHIN: Duration = Duration::from_millis(500);
+/// How often a stream that delivers nothing is checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(4);
 /// The device counts as silent after this long without samples, which is ten of WASAPI's periods.
 const SILENT_AFTER: Duration = Duration::from_millis(100);
 /// A stream is reopened after this long without samples.
@@ -73,15 +73,14 @@ pub(super) fn record(choice: &DeviceChoice, to: &CaptureSender) -> Result<(), So
         ))
     })?;
     thread::rest(ROOMS_LEAVE_WITHIN);
-    stream.ring.clear();
+    stream.recording.take(Duration::ZERO);
     if !to.send(Captured::Opened(stream.rate)) {
         return Ok(());
     }
     let clock = Clock::new();
     let mut gaps = Gaps::new(stream.rate, clock.now());
     loop {
-        thread::rest(POLL_INTERVAL);
-        let mut samples: Vec<f32> = stream.ring.pop_iter().flatten().collect();
+        let mut samples = stream.recording.take(POLL_INTERVAL);
         let now = clock.now();
         if samples.is_empty() {
             samples.resize(2 * gaps.poll_silent_pairs(now), 0.0);
@@ -108,10 +107,9 @@ struct Stream {
     /// The name of the mark, which also identifies the device.
     mark: String,
     rate: u32,
-    ring: HeapCons<[f32; 2]>,
+    recording: Recording,
     /// The device has failed, or is no longer the default one.
     is_broken: Arc<AtomicBool>,
-    _stream: cpal::Stream,
 }
 
 impl Stream {
@@ -133,15 +131,14 @@ impl Stream {
             broken.fetch_or(error.kind() != ErrorKind::Xrun, Ordering::Relaxed);
         };
         let mix = Downmix::of_first(config.channels);
-        let (stream, ring) =
+        let recording =
             start_as(supported.sample_format(), &device, config, mix, on_error).map_err(failed)?;
         Ok(Stream {
             name,
             mark,
             rate,
-            ring,
+            recording,
             is_broken,
-            _stream: stream,
         })
     }
 }

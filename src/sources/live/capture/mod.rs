@@ -24,6 +24,8 @@ pub use sound_server::{SINK, sources};
 
 /// The capacity of the channel. When it is full, the source waits in its own buffer.
 const CHANNEL_MESSAGES: usize = 16;
+/// How much sound a device delivers at a time. That adds to the delay, but a shorter period overruns sooner on a busy computer.
+pub const PERIOD: Duration = Duration::from_millis(10);
 /// The delay before a failed device is opened again.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -84,14 +86,19 @@ impl Capture {
     /// # Errors
     /// If the input cannot be opened. The message includes a remedy.
     pub fn start(input: &Input, plays: bool) -> Result<Capture, String> {
-        Capture::start_as(input, SampleFormat::default(), plays)
+        Capture::start_as(input, SampleFormat::default(), PERIOD, plays)
     }
 
-    /// Like [`Capture::start`], with the `format` of raw PCM in a pipe.
+    /// Like [`Capture::start`], with the `format` of raw PCM in a pipe, and the `period` of a device.
     ///
     /// # Errors
     /// If the input cannot be opened. The message includes a remedy.
-    pub fn start_as(input: &Input, format: SampleFormat, plays: bool) -> Result<Capture, String> {
+    pub fn start_as(
+        input: &Input,
+        format: SampleFormat,
+        period: Duration,
+        plays: bool,
+    ) -> Result<Capture, String> {
         let (to, captured) = bounded(CHANNEL_MESSAGES);
         let to = CaptureSender(to);
         let mut sink = None;
@@ -102,7 +109,7 @@ impl Capture {
                 thread::spawn("input", move || {
                     power::raise_sending_priority();
                     while device
-                        .record(&to)
+                        .record(period, &to)
                         .is_err_and(|why| to.send(Captured::Failed(why)))
                     {
                         thread::rest(RETRY_DELAY);
@@ -161,10 +168,12 @@ impl Device {
     }
 
     /// Records until the receiver is dropped, or the device fails.
-    fn record(&self, to: &CaptureSender) -> Result<(), String> {
+    fn record(&self, period: Duration, to: &CaptureSender) -> Result<(), String> {
         match self {
-            Device::Card(choice) => input::record(choice, to).map_err(|error| error.to_string()),
-            Device::Source(source) => sound_server::record(source, to),
+            Device::Card(choice) => {
+                input::record(choice, period, to).map_err(|error| error.to_string())
+            }
+            Device::Source(source) => sound_server::record(source, period, to),
             Device::Output(choice) => {
                 loopback::record(choice, to).map_err(|error| error.to_string())
             }

@@ -6,6 +6,7 @@
 
 use std::io::{BufRead, BufReader, ErrorKind, Read};
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use super::{CaptureSender, Captured};
 use crate::output::device::{desktop, sound};
@@ -85,8 +86,8 @@ pub(super) fn find(name: &str, plays: bool) -> Result<Option<String>, String> {
         .find(|source| source == name))
 }
 
-/// Records a source until the receiver is dropped.
-pub(super) fn record(source: &str, to: &CaptureSender) -> Result<(), String> {
+/// Records a source a `period` at a time, until the receiver is dropped.
+pub(super) fn record(source: &str, period: Duration, to: &CaptureSender) -> Result<(), String> {
     let gone = || format!("the input {source} is gone");
     // PipeWire would record the default source in place of a missing one.
     let exists = if source.strip_suffix(".monitor") == Some(SINK) {
@@ -99,13 +100,14 @@ pub(super) fn record(source: &str, to: &CaptureSender) -> Result<(), String> {
     }
     let device = format!("--device={source}");
     let rate = format!("--rate={SAMPLE_RATE}");
+    let latency = format!("--latency-msec={}", period.as_millis());
     let args = [
         &device,
         &rate,
         "--raw",
         "--format=s16le",
         "--channels=2",
-        "--latency-msec=10",
+        &latency,
         "--client-name=lanradio",
     ];
     let mut parec = Tool(tool("parec", &args).spawn().map_err(|_| NO_SERVER)?);
