@@ -26,7 +26,7 @@ use lanradio_wire::at_port;
 const MAX_LOSS_PERCENT: f64 = 5.0;
 /// The buffer should cover this many slow round trips, because a repair may need several.
 const ROUND_TRIPS: u32 = 5;
-/// The buffer that is assumed if no station is on air.
+/// The shortest buffer that a link is judged against. Whether a shorter one suffices is measured by the rooms themselves.
 const USUAL_BUFFER: Duration = Duration::from_millis(500);
 /// The fewest pings or frames from which a result is reported.
 const MIN_SAMPLES: usize = 8;
@@ -79,7 +79,7 @@ pub(super) fn judge(
     let buffer = probe
         .stream
         .as_ref()
-        .map_or(USUAL_BUFFER, |stream| stream.buffer);
+        .map_or(USUAL_BUFFER, |stream| stream.buffer.max(USUAL_BUFFER));
     let mut problems = report.problems.iter();
     let is_firewalled = problems.any(|problem| site::blames_own_firewall(problem, probe));
     for (at, node) in probe
