@@ -141,7 +141,7 @@ fn microphone_to_loudspeaker(input: &str, buffer_ms: usize) {
         unit: "ms",
         values: comparable(measured.delays_ms),
         compared_with: Vec::new(),
-        goal: Some(Goal::AtMost(buffer_ms as f64 + 60.0)),
+        goal: Some(Goal::AtMost(buffer_ms as f64 + 40.0)),
         method: "Noise is played into `send --input`, and recorded together with two listeners on one PulseAudio null sink. The delay \
                  is found by correlation twice a second for 10 s, from 20 s after the start."
             .into(),
