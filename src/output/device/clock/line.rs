@@ -151,12 +151,12 @@ impl Line {
     }
 }
 
-/// Shifts a callback's time by whole periods, to the period that starts [`EARLY_US`] before `expected_us`.
+/// Shifts a callback's time by whole periods, to the period that starts [`EARLY_US`] before `expected_us`, or half a period before it.
 pub(super) fn in_period(called_us: f64, expected_us: f64, period_us: f64) -> f64 {
     if period_us <= 0.0 {
         return called_us;
     }
-    let periods = ((called_us - expected_us + EARLY_US) / period_us).floor();
+    let periods = ((called_us - expected_us + EARLY_US.min(period_us / 2.0)) / period_us).floor();
     called_us - periods * period_us
 }
 
@@ -221,5 +221,20 @@ impl Moments {
     /// The intercept of the best line with this slope.
     fn at_us(&self, slope: f64) -> f64 {
         (self.us - slope * self.s) / self.weight
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn callback_that_is_on_time_stays_in_its_period_however_short_that_is() {
+        for period_us in [2_500.0, 5_000.0, 20_000.0] {
+            for off_us in [-1_000.0, 0.0, 1_000.0] {
+                assert_eq!(in_period(off_us, 0.0, period_us), off_us);
+                assert_eq!(in_period(off_us + period_us, 0.0, period_us), off_us);
+            }
+        }
     }
 }
