@@ -231,6 +231,7 @@ impl DeviceFeed {
                 let from = self.feed.ring.written() + self.frames_in(pending);
                 self.feed.fader.mark(from, self.scaling);
                 self.push_silence(pad.saturating_sub(tail));
+                let trim = (trim + tail).saturating_sub(pad);
                 if fade_in {
                     self.rate.reset();
                     let pairs = (trim * SAMPLE_RATE).as_secs() as usize;
@@ -238,7 +239,7 @@ impl DeviceFeed {
                     late.fill(0.0);
                     fade::fade_in_5ms(rest);
                 }
-                let trimmed = 2 * self.frames_in(trim) as usize;
+                let trimmed = self.values_in(trim);
                 // A full ring means that the device has stalled, which the supervisor detects by itself.
                 let samples = self.rate.process(block, ppm);
                 self.feed.ring.push_slice(&samples[trimmed..]);
@@ -282,6 +283,11 @@ impl DeviceFeed {
 
     fn frames_in(&self, duration: Duration) -> u64 {
         (duration * self.feed.rate).as_secs()
+    }
+
+    /// The number of values in the nearest whole number of frames.
+    fn values_in(&self, duration: Duration) -> usize {
+        2 * (duration.as_secs_f64() * f64::from(self.feed.rate)).round() as usize
     }
 
     /// Places the next block exactly, even if that takes a cut.
@@ -347,8 +353,7 @@ impl DeviceFeed {
     }
 
     fn push_silence(&mut self, pad: Duration) {
-        let frames = pad.as_secs_f64() * f64::from(self.feed.rate);
-        let mut values = 2 * frames.round() as usize;
+        let mut values = self.values_in(pad);
         while values > 0 {
             let part = values.min(SILENCE.len());
             values -= part;
@@ -749,6 +754,21 @@ mod tests {
             device.assert_smooth(0);
             let sounds_at = device.play_a_click();
             device.assert_clicks_at(sounds_at, 1.5);
+        }
+    }
+
+    #[test]
+    fn small_correction_is_a_dip_and_no_gap() {
+        for late_us in [-4_000, 2_000, 6_000] {
+            let mut device = Device::new(48_000);
+            device.play(20);
+            let from = device.played.len();
+            device.feed.realign();
+            device.due = device.due.offset_by(-late_us);
+            device.play(20);
+            device.assert_smooth(0);
+            let silent = device.played[from..].iter().filter(|x| x.abs() < 0.001);
+            assert!((1..4 * 48).contains(&silent.count()), "{late_us}");
         }
     }
 

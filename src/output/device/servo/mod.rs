@@ -8,7 +8,7 @@
 //! Both inputs are smooth, and the rate changes too slowly to be heard. Changing the rate by 9 ppm every 10 ms distorts a sine at -64 dB.
 //! The servo changes it by at most 2 ppm per 20 ms block, which is a ninth as fast.
 //!
-//! An error above 30 ms is too large for the rate to correct. The servo then makes one cut, by inserting silence or dropping a block, with
+//! An error above 30 ms is too large for the rate to correct. The servo then makes one cut, by inserting silence or dropping sound, with
 //! fades of 5 ms. After a jump of the device clock the limit is 1.5 ms, because getting back in step quickly is worth a cut. Sound that
 //! follows silence is placed exactly.
 
@@ -28,8 +28,8 @@ const AVERAGED_BLOCKS: f64 = 50.0;
 const MOVED_TOLERANCE_US: f64 = 1_500.0;
 /// The largest error that is corrected without a cut, after a deliberate change of the blocks' due times.
 const REALIGNED_TOLERANCE_US: f64 = 200.0;
-/// After silence, a block that is at most this late loses only its beginning. With a short buffer, most late blocks are only just late.
-const MAX_TRIM_US: f64 = 10_000.0;
+/// A block that is to be placed exactly, and is at most this late, loses only its beginning. Enough of it is left to fade in.
+const MAX_TRIM_US: f64 = 14_000.0;
 /// The part of a dropped block that is still played: its 5 ms fade and the resampler's delay.
 pub const TAIL: Duration = Duration::from_millis(7);
 
@@ -42,7 +42,7 @@ pub enum Placement {
         pad: Duration,
         /// The beginning of the block that is left out, because it is too late.
         trim: Duration,
-        /// Whether the previous block was played. It must then fade out first, and the fade counts towards `pad`.
+        /// Whether the previous block was played. It must then fade out first, and the fade shortens `pad` or adds to `trim`.
         fade_out: bool,
         /// Whether to fade in, because the block follows silence or a cut.
         fade_in: bool,
@@ -109,8 +109,8 @@ impl Servo {
                 return self.track(error_us, slow_ppm);
             }
             self.cuts += u64::from(tolerance != Tolerance::Realigned);
-            // The fade-out takes `TAIL`. If the gap is shorter than that, this block is dropped and the next one is placed exactly.
-            if error_us > -micros(TAIL) {
+            // The fade-out makes the block later still. If too little of it is left, the next one is placed exactly.
+            if error_us + micros(TAIL) > MAX_TRIM_US {
                 self.state = State::Cutting;
                 return Placement::Skip { fade_out: true };
             }

@@ -304,7 +304,7 @@ fn late_blocks_are_skipped_and_the_first_block_is_placed_exactly() {
     }
     assert!(servo.error_us().is_some_and(|us| us > 1_000.0));
     assert_eq!(servo.handle_block(30_001.0, 7.0), skip(true));
-    assert_eq!(servo.handle_block(10_001.0, 7.0), skip(false));
+    assert_eq!(servo.handle_block(14_001.0, 7.0), skip(false));
     assert_eq!(servo.handle_block(-10_000.0, 7.0), placed(10, false, 7.0));
     // The timeline moves: from now on everything is heard later.
     assert_eq!(servo.handle_block(-31_000.0, 7.0), placed(31, true, 7.0));
