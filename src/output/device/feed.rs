@@ -154,7 +154,7 @@ impl DeviceFeed {
             let allowed = self.budget.map(|budget| budget.max(self.least_latency));
             let latency = latency::output_latency(self.latency(), allowed, self.output_latency);
             self.output_latency = Some(latency);
-            let is_slow = self.budget.is_some_and(|budget| latency > budget);
+            let is_slow = allowed.is_some_and(|allowed| latency > allowed);
             self.feed.health.is_slow.store(is_slow, Ordering::Relaxed);
         }
     }

@@ -103,15 +103,23 @@ impl Player {
             .max(self.least_wait())
     }
 
+    /// The buffer that the network and the device share. An adaptive one changes all the time, and each new share would reopen the device.
+    fn shared_buffer(&self) -> Duration {
+        match self.buffering.adaptive {
+            Some(_) => self.station_buffer.unwrap_or(self.config.default_buffer),
+            None => self.buffer(),
+        }
+    }
+
     /// The part of the buffer that a device may always have. A short buffer shrinks the network's part first, because a cable needs
     /// almost none.
     fn least_latency(&self) -> Duration {
-        LEAST_LATENCY.min(self.buffer() * 3 / 4)
+        LEAST_LATENCY.min(self.shared_buffer() * 3 / 4)
     }
 
     /// The part of the buffer that is always left for the network.
     fn least_wait(&self) -> Duration {
-        LEAST_WAIT.min(self.buffer() - self.least_latency())
+        LEAST_WAIT.min(self.shared_buffer() - self.least_latency())
     }
 
     /// The greatest device latency, in whole milliseconds, that keeps this listener in step, but no less than a device's part of the

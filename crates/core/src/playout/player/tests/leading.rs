@@ -160,6 +160,20 @@ fn on_device(buffer: BufferChoice, delay_ms: i64, station_ms: u64, least_ms: u64
 }
 
 #[test]
+fn length_of_an_adaptive_buffer_does_not_change_the_budget_of_the_device() {
+    let ms = Duration::from_millis;
+    for length_ms in [40, 60, 70, 79, 80, 200] {
+        let auto = BufferChoice::Auto {
+            min: ms(length_ms),
+            max: ms(length_ms),
+        };
+        let player = on_device(auto, 0, 80, 0).player;
+        assert_eq!(player.buffer(), ms(length_ms));
+        assert_eq!(player.device_budget(), Some(ms(40)));
+    }
+}
+
+#[test]
 fn delay_never_rises_as_the_buffer_falls() {
     let ms = Duration::from_millis;
     let auto = BufferChoice::Auto {
