@@ -142,6 +142,7 @@ impl Queue {
         self.state.commands.clear();
         self.state.proposals.clear();
         self.state.undone.clear();
+        self.state.partial_at = 0;
         // Nobody knows how old its edits are.
         self.history = History::default();
         self.log = Log::starting_at(Stamp { author: 0, number });
