@@ -283,9 +283,9 @@ fn check_buffer(command: &Command, source: Sources<'_>) -> Result<(), String> {
     if let Some(Buffer::Fixed(buffer)) = args.common.buffer
         && delay_us < -(buffer.saturating_sub(LEAST_WAIT).as_micros() as i64)
     {
+        let limit_ms = -(buffer.saturating_sub(LEAST_WAIT).as_millis() as i64);
         return Err(format!(
-            "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is -{:?}",
-            buffer.saturating_sub(LEAST_WAIT)
+            "a negative --delay must leave 40ms of the buffer: with --buffer {buffer:?}, the limit is {limit_ms}ms"
         ));
     }
     if args.common.buffer == Some(Buffer::Auto) {

@@ -10,7 +10,7 @@ use crate::base::console::Console;
 use crate::network::client::find::find_leader;
 use crate::network::http_client::Job;
 use crate::network::transport::Transport;
-use crate::reporting::monitor::advice::Advice;
+use crate::reporting::monitor::advice::{Advice, Need};
 use lanradio_wire::at_port;
 use lanradio_wire::link::Link;
 
@@ -103,7 +103,11 @@ impl Rooms {
             }
         }
         let rooms = self.nodes.iter();
-        let needs = rooms.map(|room| (room.name.as_str(), room.needed_buffer_ms));
+        let needs = rooms.map(|room| Need {
+            name: &room.name,
+            listens: room.listens,
+            buffer_ms: room.needed_buffer_ms,
+        });
         match Advice::of(needs) {
             // Rooms with gaps are a finding of the site's problems.
             Some(advice) if Some(advice.buffer_ms) > self.buffer_ms => {
@@ -133,7 +137,7 @@ mod tests {
     fn advised_buffer_is_a_note_only_if_the_station_has_less() {
         for (buffer_ms, level) in [(500, "ok"), (300, "ok"), (250, "note")] {
             let nodes = [("desk", None), ("bar", Some(80)), ("den", Some(300))]
-                .map(|(name, ms)| json!({ "name": name, "addr": "", "needed_buffer_ms": ms }));
+                .map(|(name, ms)| json!({ "name": name, "addr": "", "listens": ms.is_some(), "needed_buffer_ms": ms }));
             let status = json!({ "buffer_ms": buffer_ms, "nodes": nodes });
             let rooms: Rooms = serde_json::from_value(status).unwrap();
             let mut findings = Findings::default();

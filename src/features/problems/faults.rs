@@ -103,7 +103,7 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::OwnBuffer => of_room(
             Code::OutOfStep,
             format!("{name} is out of step with the other rooms, because it has a buffer of its own"),
-            Wording::with_command("remove that setting", format!("; if the room needs it, use --buffer {subject} where the music is sent instead")),
+            Wording::with_command("remove that setting", format!("; if the room needs a longer buffer, use --buffer {subject} where the music is sent instead")),
         ),
         Cause::ClockUncertain => of_room(
             Code::OutOfStep,
@@ -113,12 +113,12 @@ fn condition(reported: Reported<'_>, view: &View) -> Option<Condition> {
         Cause::DeviceDropouts => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound, although all of the music reaches it"),
-            "check its sound device, and that its computer is not overloaded".into(),
+            Wording::with_command("check its sound device, and that its computer is not overloaded", "; lanradio status -v says which buffer it needs"),
         ),
         Cause::Dropouts => of_room(
             Code::Dropouts,
             format!("{name} has gaps in its sound"),
-            "use a cable or move it closer to the Wi-Fi, and check that its computer is not overloaded".into(),
+            Wording::with_command("use a cable or move it closer to the Wi-Fi, and check that its computer is not overloaded", "; lanradio status -v says which buffer it needs"),
         ),
         Cause::RadioUnreachable => of_station(
             Code::RadioUnreachable,

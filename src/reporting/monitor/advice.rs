@@ -4,6 +4,13 @@ use std::cmp::Reverse;
 
 use lanradio_sys::terminal::sanitize;
 
+/// What a node has reported about the buffer that it needs.
+pub(crate) struct Need<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) listens: Option<bool>,
+    pub(crate) buffer_ms: Option<u32>,
+}
+
 /// The shortest buffer that suits every room, and the room that needs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Advice<'a> {
@@ -12,10 +19,11 @@ pub(crate) struct Advice<'a> {
 }
 
 impl<'a> Advice<'a> {
-    /// The advice for rooms with these names and needs, in milliseconds; `None` if none has measured its need.
-    pub(crate) fn of(rooms: impl Iterator<Item = (&'a str, Option<u32>)>) -> Option<Advice<'a>> {
-        let needs = rooms.filter_map(|(room, buffer_ms)| Some((buffer_ms?, Reverse(room))));
-        let (buffer_ms, Reverse(room)) = needs.max()?;
+    /// The advice for a station with these nodes; `None` until every room has measured its need.
+    pub(crate) fn of(nodes: impl Iterator<Item = Need<'a>>) -> Option<Advice<'a>> {
+        let rooms = nodes.filter(|node| node.listens == Some(true));
+        let needs = rooms.map(|room| Some((room.buffer_ms?, Reverse(room.name))));
+        let (buffer_ms, Reverse(room)) = needs.collect::<Option<Vec<_>>>()?.into_iter().max()?;
         Some(Advice { buffer_ms, room })
     }
 
@@ -31,7 +39,7 @@ impl<'a> Advice<'a> {
     /// How to follow the advice.
     pub(crate) fn remedy(&self) -> String {
         format!(
-            "to use it, start the music with lanradio send --buffer {}ms",
+            "to use it, add it to your command, as in lanradio send --buffer {}ms song.wav",
             self.buffer_ms
         )
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::advice::Advice;
+use super::advice::{Advice, Need};
 use super::health_details::{self, clock, of_length, of_signed_ms};
 use super::problem::{self, Code, Problem};
 use super::status::{Missing, NodeStatus, SongSummary, StationStatus};
@@ -90,7 +90,11 @@ pub(crate) fn table(
         let term = status.term.counter;
         out += &format!("station {station}, term {term}, quorum {}\n", status.quorum);
         let nodes = status.nodes.iter();
-        let needs = nodes.map(|node| (node.name.as_str(), node.health.needed_buffer_ms));
+        let needs = nodes.map(|node| Need {
+            name: &node.name,
+            listens: node.health.listens,
+            buffer_ms: node.health.needed_buffer_ms,
+        });
         if let Some(advice) = Advice::of(needs) {
             out += &format!("{}\n  {}\n", advice.text(), advice.remedy());
         }
@@ -368,14 +372,15 @@ mod tests {
             needs("attic", Some(80)),
             needs("porch", Some(350)),
             needs("bar", Some(350)),
-            needs("new", None),
         ];
         let advice = [
             "shortest buffer without gaps in the last 10 minutes: 350 ms, set by bar",
-            "  to use it, start the music with lanradio send --buffer 350ms",
+            "  to use it, add it to your command, as in lanradio send --buffer 350ms song.wav",
         ];
         assert_eq!(lines(&nodes, true)[3..5], advice);
         assert!(!lines(&nodes, false).concat().contains("buffer"));
+        let with_newcomer = [needs("attic", Some(80)), needs("new", None)];
+        assert!(!lines(&with_newcomer, true).concat().contains("shortest"));
     }
 
     #[test]
