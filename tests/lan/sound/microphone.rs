@@ -74,19 +74,20 @@ fn two_rooms_play_the_microphone_a_buffer_later_and_stay_together_after_a_kill()
 }
 
 #[test]
-fn buffer_below_80_ms_gives_the_delay_of_80_ms_and_the_room_names_that() {
+fn short_buffer_shortens_the_period_of_the_device_and_so_the_delay() {
     let studio = Studio::new();
     let desk = Desk::start();
     noise(&studio, "voice.wav", 60);
-    let room = desk.node(&studio, 1, "listen");
+    let room = desk.node(&studio, 1, "listen --events -");
     let _adapting = desk.node(&studio, 2, "listen --buffer auto");
     let _speaker = play(&desk.0, &studio, "aux0");
-    let _sender = desk.node(&studio, 0, "send --input aux0.monitor --buffer 40ms");
-    room.wait_stderr("use --buffer 80ms");
+    let _sender = desk.node(&studio, 0, "send --input aux0.monitor --buffer 60ms");
+    room.wait_event_that("track", |track| track["title"] == "Live");
+    desk.record(2);
     let [microphone, fixed, adapting] = desk.record(5);
-    // A device with its usual period would take 280 ms. A busy machine lengthens the adaptive buffer, and spoils some windows.
-    for (heard, most_ms) in [(fixed, 160.0), (adapting, 240.0)] {
-        let delays_ms = behind_ms(&microphone, &heard, 170);
+    // A device with its usual period would take 280 ms, and a buffer of 80 ms takes 115 ms. A busy machine lengthens the adaptive buffer, and spoils some windows.
+    for (heard, most_ms) in [(fixed, 110.0), (adapting, 240.0)] {
+        let delays_ms = behind_ms(&microphone, &heard, 140);
         assert!(percentile(&delays_ms, 25.0) < most_ms, "{delays_ms:.0?}");
     }
 }
