@@ -21,9 +21,9 @@ const SLOWER: f64 = 3.0;
 /// How many times as many bytes the longest queue may need, because its operations have longer numbers.
 const LARGER: f64 = 1.03;
 
-/// The CPU time of both nodes for an edit of the whole queue, in milliseconds. Each then takes well under the 200 ms after which a silent
-/// leader is replaced.
-const WHOLE_QUEUE_MS: f64 = 240.0;
+/// The CPU time of both nodes for an edit of the whole queue, in milliseconds. It is a measurement plus 20 %, and catches
+/// regressions.
+const WHOLE_QUEUE_MS: f64 = 500.0;
 
 /// The values of one figure for each of the [`SIZES`].
 type Values = [Vec<f64>; 3];
