@@ -61,7 +61,7 @@ fn advised_buffer_has_no_gaps_and_half_of_it_has() {
 
 fn play(fault: Fault, buffer_ms: u64) -> Outcome {
     let lan = Lan::new(2);
-    let link = WifiLink::insert(&lan.hosts[ROOM]);
+    let links = [SENDER, ROOM].map(|host| WifiLink::insert(&lan.hosts[host]));
     lan.wait_links();
     let room = lan.listen(ROOM, "room", &["--no-standby"]);
     let line = format!("send --live - --live-rate 48000 --buffer {buffer_ms}ms");
@@ -73,7 +73,7 @@ fn play(fault: Fault, buffer_ms: u64) -> Outcome {
     let mut write_at = Instant::now();
     write_tone(&mut pipe, &mut write_at, SETTLING);
     let concealed_before = room.last_stat("concealed");
-    link.impair(fault, OBSERVED);
+    links[ROOM].impair(fault, OBSERVED);
     write_tone(&mut pipe, &mut write_at, OBSERVED);
     let concealed_frames = room.last_stat("concealed") - concealed_before;
 
