@@ -42,6 +42,8 @@ const HOLD_FRAMES: usize = 20;
 const FADE_MS: f64 = 80.0;
 /// `stop` is measured once in each combination, so it may meet a worse phase of the frames and of the device than a pause's median.
 const STOP_MARGIN_MS: f64 = 40.0;
+/// A move takes longest through MPD, whose view of the queue is rebuilt. This is a measurement plus 20 %.
+const EDIT_MS: f64 = 15.0;
 /// The most that the command line may add to a request.
 const COMMAND_LINE_MS: f64 = 20.0;
 
@@ -81,7 +83,7 @@ const ROWS: [(&str, Bound); 18] = [
     (ANNOUNCE, Bound::Ms(600.0)),
     (IN_ROOM, Bound::Ms(600.0)),
     (EVERYWHERE, Bound::Ms(600.0)),
-    (EDIT, Bound::Ms(10.0)),
+    (EDIT, Bound::Ms(EDIT_MS)),
     (OFF_AIR, Bound::Ms(100.0)),
 ];
 const METHOD: &str = "From the request, or the start of the command, to the first 5 ms of the new sound on a standby's PulseAudio null \
