@@ -81,15 +81,17 @@ fn status_reports_ten_percent_loss_for_the_lossy_listener_only() {
     let cellar = node(&report, "cellar");
     assert!(counted(cellar) < all / 2, "{cellar:#}");
     assert_eq!(cellar["suffers"], false, "{cellar:#}");
+    // The advised buffer above the table names a room too.
+    let table = || text.lines().skip_while(|line| !line.contains("health"));
     let line = |name: &str| {
-        let mut lines = text.lines();
+        let mut lines = table();
         lines.find(|line| line.contains(name)).unwrap().to_owned()
     };
     assert!(line("attic").contains("loses "), "{text}");
     assert_eq!(line("attic").starts_with("! "), heard, "{text}");
     assert!(!line("cellar").starts_with('!'), "{text}");
     // The lines below the attic's show the repairs and the bursts.
-    let mut below = text.lines().skip_while(|line| !line.contains("attic"));
+    let mut below = table().skip_while(|line| !line.contains("attic"));
     for (label, word) in [
         ("repaired ", "by unicast"),
         ("repaired in ", "median"),
