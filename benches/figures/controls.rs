@@ -42,8 +42,6 @@ const HOLD_FRAMES: usize = 20;
 const FADE_MS: f64 = 80.0;
 /// `stop` is measured once in each combination, so it may meet a worse phase of the frames and of the device than a pause's median.
 const STOP_MARGIN_MS: f64 = 40.0;
-/// A move takes longest through MPD, whose view of the queue is rebuilt. This is a measurement plus 20 %.
-const EDIT_MS: f64 = 15.0;
 /// The most that the command line may add to a request.
 const COMMAND_LINE_MS: f64 = 20.0;
 
@@ -75,7 +73,7 @@ const ROWS: [(&str, Bound); 18] = [
     (REMOVE, Bound::HalfOfPeer),
     (PLAY_NOW, Bound::OfPeer(0.55)),
     (FAR_SEEK, Bound::HalfOfPeer),
-    (FAR_SONG, Bound::OfPeer(0.65)),
+    (FAR_SONG, Bound::HalfOfPeer),
     (SONG_SILENCE, Bound::Ms(FADE_MS)),
     (RADIO_SILENCE, Bound::Ms(FADE_MS)),
     (PAUSE, Bound::HalfOfPeer),
@@ -83,7 +81,7 @@ const ROWS: [(&str, Bound); 18] = [
     (ANNOUNCE, Bound::Ms(600.0)),
     (IN_ROOM, Bound::Ms(600.0)),
     (EVERYWHERE, Bound::Ms(600.0)),
-    (EDIT, Bound::Ms(EDIT_MS)),
+    (EDIT, Bound::Ms(10.0)),
     (OFF_AIR, Bound::Ms(100.0)),
 ];
 const METHOD: &str = "From the request, or the start of the command, to the first 5 ms of the new sound on a standby's PulseAudio null \
@@ -91,14 +89,14 @@ const METHOD: &str = "From the request, or the start of the command, to the firs
     room's computer, through three interfaces and with two lengths of the queue. The figure is the slowest of these six combinations, and \
     each interface and length shows its own slowest. For a move, the figure leaves out the command line, which has a figure of its own: \
     the time from its start to its exit, less the median of HTTP. The peer is controlled through the MPD protocol, and shows its faster \
-    length. Bounds on skips, jumps, resumes and pauses are half of its time, or 0.55 for \"play now\" and 0.65 for a far song. That on `stop` \
+    length. Bounds on skips, jumps, resumes and pauses are half of its time, or 0.55 for \"play now\". That on `stop` \
     is a pause plus 40 ms. Moves are 0.3 s apart. \"Play now\" picks a five-minute WAV file. A pause lasts about a second. \
     The radio is a mock that answers after 500 ms, with a stream in progress.";
 
 #[derive(Clone, Copy)]
 enum Bound {
     HalfOfPeer,
-    /// This share of the peer's time, for the jumps that wait for a loudness survey and miss half of it.
+    /// This share of the peer's time, for a jump that waits for a loudness survey and just misses half of it.
     OfPeer(f64),
     AsPause,
     Ms(f64),
