@@ -48,7 +48,7 @@ impl LiveSource {
         plays: bool,
         console: &mut dyn Console,
     ) -> Result<LiveSource, AppError> {
-        // A buffer that is shorter than this has asked the loudspeakers for short periods too.
+        // A shorter period overruns sooner, so only a user who has chosen a very short buffer gets one.
         let period = if buffer < LEAST_WAIT + LEAST_LATENCY {
             PERIOD / 2
         } else {

@@ -134,7 +134,7 @@ impl Connection {
         period_frames: u32,
     ) -> io::Result<()> {
         let period_bytes = period_frames * FRAME_BYTES;
-        // A short buffer runs empty now and then. Unless the stream stops to refill it, it stays in step and loses only what was late.
+        // A short buffer runs empty now and then. Without pre-buffering, the stream then stays in step and loses only the late sound.
         let refilled_periods = if Duration::from_secs(period_frames.into()) / rate_hz < LONG_PERIOD
         {
             0
